@@ -188,6 +188,10 @@ class ArchitectureTest {
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
           .importPackages("dev.sluice");
 
+  /** Only a class with several constructors needs an entry, such as a plugin's main class. */
+  private static final Set<String> CALLED_BY_REFLECTION =
+      Set.of("dev.sluice.kubernetes.Fabric8Api.<init>()");
+
   /** Members of otherwise harmless classes that the director may not use. */
   private static final Pattern IMPURE =
       Pattern.compile(
@@ -522,6 +526,31 @@ class ArchitectureTest {
     }
     shipped.removeAll(used);
     assertThat(shipped).as("classes that neither Main nor a service provider leads to").isEmpty();
+  }
+
+  /** A shorthand that only tests or benchmarks use belongs in a factory of theirs. */
+  @Test
+  void theProductUsesEveryAdditionalConstructor() throws IOException {
+    var shipped = new HashSet<String>();
+    for (String module : ARROWS.keySet()) {
+      if (isShipped(module)) {
+        shipped.addAll(shippedClasses(folderOf(module)));
+      }
+    }
+    var unused = new TreeSet<String>();
+    var used = new HashSet<>(CALLED_BY_REFLECTION);
+    for (JavaClass type : CLASSES) {
+      if (shipped.contains(type.getName().split("\\$", -1)[0])) {
+        // The accesses include references, such as Type::new.
+        type.getCodeUnitAccessesFromSelf()
+            .forEach(call -> used.add(call.getTarget().getFullName()));
+        if (type.getConstructors().size() > 1) {
+          type.getConstructors().forEach(constructor -> unused.add(constructor.getFullName()));
+        }
+      }
+    }
+    unused.removeAll(used);
+    assertThat(unused).as("additional constructors that no shipped class calls").isEmpty();
   }
 
   /**

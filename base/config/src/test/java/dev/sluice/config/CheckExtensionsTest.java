@@ -144,7 +144,11 @@ final class CheckExtensionsTest {
             new PoolPolicy(
                 Duration.ofSeconds(30),
                 new PoolPolicy.FailOpen(
-                    new PoolPolicy.Share(2, false), new PoolPolicy.Share(50, true))));
+                    new PoolPolicy.Share(2, false), new PoolPolicy.Share(50, true)),
+                0,
+                List.of(),
+                null,
+                null));
     assertThat(new PoolPolicy.Share(50, true).of(5)).isEqualTo(3);
     assertThat(new PoolPolicy.Share(9, false).of(5)).isEqualTo(5);
     assertThat(load("fail_open 2\nsorry_server 192.0.2.9", "").diagnostics())
@@ -198,7 +202,7 @@ final class CheckExtensionsTest {
   @Test
   void passiveChecks() {
     PoolPolicy policy = service("passive_check 20", "").pool().policy();
-    assertThat(policy).isEqualTo(new PoolPolicy(Duration.ZERO, null, 20));
+    assertThat(policy).isEqualTo(new PoolPolicy(Duration.ZERO, null, 20, List.of(), null, null));
   }
 
   @Test
@@ -261,6 +265,7 @@ final class CheckExtensionsTest {
     LoadResult result = ConfigLoader.parse("x", text, new FakeEnvironment());
     assertThat(result.diagnostics().stream().filter(Diagnostic::counted)).isEmpty();
     PoolPolicy policy = result.configuration().virtualServers().getFirst().pool().policy();
-    assertThat(policy).isEqualTo(new PoolPolicy(Duration.ofSeconds(30), null));
+    assertThat(policy)
+        .isEqualTo(new PoolPolicy(Duration.ofSeconds(30), null, 0, List.of(), null, null));
   }
 }

@@ -80,7 +80,8 @@ final class ConnectionSyncTest {
                 Path.of(KEY),
                 List.of(ip("192.0.2.11"), ip("2001:db8::12")),
                 9000,
-                Duration.ofMillis(2500)));
+                Duration.ofMillis(2500),
+                false));
   }
 
   @Test
@@ -93,7 +94,8 @@ final class ConnectionSyncTest {
                 Path.of(KEY),
                 List.of(ip("192.0.2.11"), ip("192.0.2.12")),
                 8849,
-                Duration.ofSeconds(10)));
+                Duration.ofSeconds(10),
+                false));
   }
 
   @Test

@@ -41,35 +41,6 @@ public record CheckResult(
   /** The time of something that has not happened. It is less than any real time. */
   public static final long NEVER = Long.MIN_VALUE;
 
-  /** Creates a result for a server that is not refusing connections and has reported no weight. */
-  public CheckResult(
-      CheckId id,
-      Checker checker,
-      CheckPhase phase,
-      boolean decided,
-      boolean up,
-      boolean changed,
-      @Nullable Integer dynamicWeight,
-      int failures,
-      @Nullable CheckOutcome outcome,
-      long atNanos,
-      long verifiedNanos) {
-    this(
-        id,
-        checker,
-        phase,
-        decided,
-        up,
-        changed,
-        dynamicWeight,
-        failures,
-        outcome,
-        atNanos,
-        verifiedNanos,
-        false,
-        WeightReport.NONE);
-  }
-
   /**
    * Returns a description of the last attempt's result, or an empty string before the first
    * attempt.

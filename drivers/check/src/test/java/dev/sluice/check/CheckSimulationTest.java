@@ -216,7 +216,8 @@ class CheckSimulationTest {
             random.nextBoolean() ? null : policy(random)),
         ConnectionLimits.none(),
         nobody,
-        reals);
+        reals,
+        null);
   }
 
   /** A policy without a gap between its bounds: within a gap the previous state would count. */
@@ -224,7 +225,11 @@ class CheckSimulationTest {
     var share = new PoolPolicy.Share(1 + random.nextInt(3), false);
     return new PoolPolicy(
         Duration.ofSeconds(random.nextInt(20)),
-        random.nextBoolean() ? new PoolPolicy.FailOpen(share, share) : null);
+        random.nextBoolean() ? new PoolPolicy.FailOpen(share, share) : null,
+        0,
+        List.of(),
+        null,
+        null);
   }
 
   private static Checker checker(InetAddress server, boolean alpha, Random random) {

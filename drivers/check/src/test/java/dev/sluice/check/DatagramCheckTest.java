@@ -92,6 +92,7 @@ class DatagramCheckTest {
         reply == null ? null : new Checker.Bytes(reply),
         min,
         max,
+        Checker.Advisory.OFF,
         Checks.quick());
   }
 

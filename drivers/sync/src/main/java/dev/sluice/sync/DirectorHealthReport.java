@@ -55,11 +55,6 @@ public record DirectorHealthReport(
     public Service {
       servers = List.copyOf(servers);
     }
-
-    /** Creates a service whose replies have a route. */
-    public Service(VirtualServer.Key key, boolean forwarded, boolean quorum, List<Server> servers) {
-      this(key, forwarded, quorum, servers, false);
-    }
   }
 
   /**
@@ -78,20 +73,5 @@ public record DirectorHealthReport(
    *     does not report this has {@code alive} equal to {@code up}.
    */
   public record Server(
-      RealKey key, boolean up, boolean busy, boolean presumed, boolean scheduled, boolean alive) {
-    /** Creates a server that is up exactly if its health checks pass. */
-    public Server(RealKey key, boolean up, boolean busy, boolean presumed, boolean scheduled) {
-      this(key, up, busy, presumed, scheduled, up);
-    }
-
-    /** Creates a server as an older release reports it, without the {@code scheduled} flag. */
-    public Server(RealKey key, boolean up, boolean busy, boolean presumed) {
-      this(key, up, busy, presumed, false);
-    }
-
-    /** Creates a server whose state is known, not presumed. */
-    public Server(RealKey key, boolean up, boolean busy) {
-      this(key, up, busy, false);
-    }
-  }
+      RealKey key, boolean up, boolean busy, boolean presumed, boolean scheduled, boolean alive) {}
 }

@@ -73,62 +73,6 @@ public record DirectorSummary(
     tables = tables == null ? null : List.copyOf(tables);
   }
 
-  /** Creates a summary without a handover notice, server usage, drain status, report or changes. */
-  public DirectorSummary(
-      String name,
-      boolean handingOver,
-      boolean assistingHandover,
-      List<Router> routers,
-      Set<InetAddress> announced,
-      @Nullable List<MaglevSummary> tables,
-      @Nullable String site,
-      SiteDrainCommands siteCommands,
-      @Nullable DirectorHealthReport health) {
-    this(
-        name,
-        handingOver,
-        assistingHandover,
-        routers,
-        announced,
-        tables,
-        site,
-        siteCommands,
-        health,
-        null,
-        null,
-        null,
-        null,
-        null);
-  }
-
-  /** Creates a summary that also has no health report. */
-  public DirectorSummary(
-      String name,
-      boolean handingOver,
-      boolean assistingHandover,
-      List<Router> routers,
-      Set<InetAddress> announced,
-      @Nullable List<MaglevSummary> tables,
-      @Nullable String site,
-      SiteDrainCommands siteCommands) {
-    this(
-        name, handingOver, assistingHandover, routers, announced, tables, site, siteCommands, null);
-  }
-
-  /** Creates a summary that describes only VRRP instances. */
-  public DirectorSummary(
-      String name, boolean handingOver, boolean assistingHandover, List<Router> routers) {
-    this(
-        name,
-        handingOver,
-        assistingHandover,
-        routers,
-        Set.of(),
-        null,
-        null,
-        SiteDrainCommands.NONE);
-  }
-
   /**
    * Digests of the inputs from which {@code maglev} chooses the servers of one service. Directors
    * compare the digests to find out whether they would send each client to the same server.

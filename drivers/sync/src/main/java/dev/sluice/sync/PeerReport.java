@@ -61,41 +61,6 @@ public record PeerReport(
     floatingAddresses = floatingAddresses == null ? null : Set.copyOf(floatingAddresses);
   }
 
-  /** Creates a report that names no server addresses and says nothing about floating addresses. */
-  public PeerReport(
-      String version,
-      List<String> trouble,
-      int troubleCount,
-      List<ProblemLine> problems,
-      @Nullable ServiceDigests services,
-      @Nullable Quorums quorums,
-      @Nullable Kubernetes kubernetes,
-      Map<Long, Long> files,
-      @Nullable FileRevision revision) {
-    this(
-        version,
-        trouble,
-        troubleCount,
-        problems,
-        services,
-        quorums,
-        kubernetes,
-        files,
-        revision,
-        Set.of(),
-        null);
-  }
-
-  /** Creates a report without problem codes, Kubernetes state, file digests or revision. */
-  public PeerReport(
-      String version,
-      List<String> trouble,
-      int troubleCount,
-      @Nullable ServiceDigests services,
-      @Nullable Quorums quorums) {
-    this(version, trouble, troubleCount, List.of(), services, quorums, null, Map.of(), null);
-  }
-
   /**
    * The revision of a director's configuration, which numbers the configurations that {@code apply
    * --all} and {@code rollback --all} have installed.

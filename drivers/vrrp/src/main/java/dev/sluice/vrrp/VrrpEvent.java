@@ -31,11 +31,6 @@ public sealed interface VrrpEvent {
      * The beginning of the cause when an instance becomes MASTER without replacing another master.
      */
     public static final String CAUSE_NO_MASTER = "no master heard";
-
-    /** Creates the event for an instance whose interface exists. */
-    public StateChanged(String instance, VrrpState from, VrrpState to, String cause, int priority) {
-      this(instance, from, to, cause, priority, false);
-    }
   }
 
   /**
@@ -62,12 +57,7 @@ public sealed interface VrrpEvent {
    *     as FAULT or DELETED; false if the daemon is stopping
    */
   record InstanceStopped(String instance, VrrpState from, int priority, boolean removed)
-      implements VrrpEvent {
-    /** Creates the event for an instance that stops because the daemon stops. */
-    public InstanceStopped(String instance, VrrpState from, int priority) {
-      this(instance, from, priority, false);
-    }
-  }
+      implements VrrpEvent {}
 
   /**
    * A reload renamed instances, which keep their states, addresses and counters. One event covers

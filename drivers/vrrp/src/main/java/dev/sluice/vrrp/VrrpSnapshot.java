@@ -134,12 +134,7 @@ public record VrrpSnapshot(
       int sendErrno,
       long received,
       Copies copies,
-      Map<VrrpCounter, VrrpEvent.PacketRejected> lastDropped) {
-    /** Creates the value for a router that sends no {@link Copies} of its adverts. */
-    public Adverts(boolean unicast, int sendErrno, long received) {
-      this(unicast, sendErrno, received, Copies.NONE, Map.of());
-    }
-  }
+      Map<VrrpCounter, VrrpEvent.PacketRejected> lastDropped) {}
 
   /**
    * The state of the copies of an instance's adverts. Load balancers that replicate their

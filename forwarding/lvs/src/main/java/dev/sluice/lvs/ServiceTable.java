@@ -526,11 +526,6 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
       return new Service(key, scheduling, persistence, features, newReals);
     }
 
-    /** Creates a service without scheduler flags and persistence, and with default features. */
-    public Service(VirtualServer.Key key, String scheduler, List<Real> reals) {
-      this(key, Scheduling.of(scheduler), Persistence.NONE, Features.NONE, reals);
-    }
-
     /** Returns the name of the scheduler. */
     public String scheduler() {
       return scheduling.name();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.lvs.contract.SampleServices;
 import java.net.InetAddress;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -16,7 +17,7 @@ class ServiceTableTest {
 
   private static ServiceTable.Service service(String server, int weight, ForwardingMethod method) {
     var key = new ServiceTable.RealKey(InetAddress.ofLiteral(server), 80);
-    return new ServiceTable.Service(WEB, "rr", List.of(new ServiceTable.Real(key, weight, method)));
+    return SampleServices.of(WEB, "rr", List.of(new ServiceTable.Real(key, weight, method)));
   }
 
   private static boolean hasSameRoutes(ServiceTable.Service... services) {
@@ -32,7 +33,7 @@ class ServiceTableTest {
   @Test
   void serversMethodsAndFeaturesDo() {
     assertThat(hasSameRoutes()).isFalse();
-    assertThat(hasSameRoutes(new ServiceTable.Service(WEB, "rr", List.of()))).isFalse();
+    assertThat(hasSameRoutes(SampleServices.of(WEB, "rr", List.of()))).isFalse();
     assertThat(hasSameRoutes(service("192.0.2.22", 1, ForwardingMethod.DR))).isFalse();
     assertThat(hasSameRoutes(service("192.0.2.21", 1, ForwardingMethod.NAT))).isFalse();
     assertThat(

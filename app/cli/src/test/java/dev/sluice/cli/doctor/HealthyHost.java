@@ -17,6 +17,7 @@ import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.Route;
 import java.lang.reflect.Proxy;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -140,6 +141,9 @@ final class HealthyHost implements HostNetworkState {
                 a.ifindex(),
                 null,
                 a.address().equals(to) ? Route.LOCAL : Route.UNICAST,
+                0,
+                0,
+                a.address() instanceof Inet6Address,
                 0,
                 0))
         .filter(route -> route.covers(to))

@@ -60,7 +60,12 @@ class ConnectionLogWriterTest {
         new ServiceTable(
             IntStream.range(0, files.length)
                 .mapToObj(i ->
-                    new ServiceTable.Service(service(i), "rr", List.of())
+                    new ServiceTable.Service(
+                            service(i),
+                            ServiceTable.Scheduling.of("rr"),
+                            ServiceTable.Persistence.NONE,
+                            ServiceTable.Features.NONE,
+                            List.of())
                         .withFeatures(ServiceTable.Features.NONE.withConnectionLog(files[i])))
                 .toList());
   }

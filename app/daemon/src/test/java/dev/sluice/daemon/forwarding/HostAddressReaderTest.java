@@ -16,7 +16,18 @@ class HostAddressReaderTest {
   private static Set<InetAddress> local(String destination, int bits, int protocol) {
     var route =
         new Route(
-            255, InetAddress.ofLiteral(destination), bits, null, 2, null, Route.LOCAL, protocol, 0);
+            255,
+            InetAddress.ofLiteral(destination),
+            bits,
+            null,
+            2,
+            null,
+            Route.LOCAL,
+            protocol,
+            0,
+            destination.contains(":"),
+            0,
+            0);
     return HostAddressReader.KernelLists.of(List.of(), List.of(route)).localAddresses(Set.of(VIP));
   }
 

@@ -91,7 +91,7 @@ class EventHistoryTest {
     memory.read(
         new JournalEvent.Vrrp(
             new VrrpEvent.StateChanged(
-                "web", VrrpState.BACKUP, VrrpState.MASTER, "no master heard", 150)));
+                "web", VrrpState.BACKUP, VrrpState.MASTER, "no master heard", 150, false)));
     EventList news = memory.after(last, AT_ONCE);
     assertThat(news.events())
         .containsExactly(

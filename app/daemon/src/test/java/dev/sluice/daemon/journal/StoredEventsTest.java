@@ -58,7 +58,7 @@ class StoredEventsTest {
 
   private static JournalEvent takeover(String cause) {
     return new JournalEvent.Vrrp(
-        new VrrpEvent.StateChanged("web", VrrpState.BACKUP, VrrpState.MASTER, cause, 100));
+        new VrrpEvent.StateChanged("web", VrrpState.BACKUP, VrrpState.MASTER, cause, 100, false));
   }
 
   private static List<Event> all(EventHistory daemon) {

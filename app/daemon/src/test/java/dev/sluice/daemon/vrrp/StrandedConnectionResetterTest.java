@@ -97,7 +97,15 @@ class StrandedConnectionResetterTest {
   private void forward() {
     var key = new VirtualServer.Key(VIP, PORT, Protocol.TCP);
     stranded.onTable(
-        new ServiceTable(List.of(new ServiceTable.Service(key, "rr", List.of())), List.of()));
+        new ServiceTable(
+            List.of(
+                new ServiceTable.Service(
+                    key,
+                    ServiceTable.Scheduling.of("rr"),
+                    ServiceTable.Persistence.NONE,
+                    ServiceTable.Features.NONE,
+                    List.of())),
+            List.of()));
   }
 
   private void giveUpTheVip() {

@@ -22,11 +22,6 @@ public record ServerDrain(
     long connections,
     @Nullable DrainedMachine machine,
     @Nullable Boolean lastResort) {
-  /** Creates the state of a server that does not run on a director's host. */
-  public ServerDrain(DrainState state, String since, long connections) {
-    this(state, since, connections, null, null);
-  }
-
   /**
    * Returns a copy that names the director on the server's host, or none if the argument is null.
    */

@@ -34,32 +34,6 @@ public record Route(
     boolean ipv6,
     int tos,
     int mtu) {
-  /** Creates a route whose address family is that of its destination. */
-  public Route(
-      int table,
-      @Nullable InetAddress destination,
-      int prefixLength,
-      @Nullable InetAddress gateway,
-      int outInterface,
-      @Nullable InetAddress preferredSource,
-      int type,
-      int protocol,
-      int metric) {
-    this(
-        table,
-        destination,
-        prefixLength,
-        gateway,
-        outInterface,
-        preferredSource,
-        type,
-        protocol,
-        metric,
-        destination instanceof Inet6Address,
-        0,
-        0);
-  }
-
   public static final int UNICAST = 1;
   public static final int LOCAL = 2;
   public static final int BROADCAST = 3;

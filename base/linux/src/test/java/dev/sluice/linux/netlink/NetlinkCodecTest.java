@@ -237,7 +237,10 @@ class NetlinkCodecTest {
                     null,
                     Route.UNICAST,
                     4,
-                    100)));
+                    100,
+                    false,
+                    0,
+                    0)));
   }
 
   @Test

@@ -17,6 +17,7 @@ import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.testing.SamplePeers;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Activation;
@@ -162,7 +163,7 @@ class ColocatedRealServersTest {
             report,
             null);
     var way = new Direction(Stage.IN_STEP, "", 0, Duration.ZERO);
-    director.hear(new Peer(peer, true, way, way, 0, 0, summary));
+    director.hear(SamplePeers.peer(peer, true, way, way, 0, 0, summary));
 
     director.hear(absentPeer(peer, "it does not answer at TCP port 8849"));
     timeOutPeersCheck();
@@ -181,7 +182,7 @@ class ColocatedRealServersTest {
     assertThat(withClients()).containsExactly(ONE);
 
     var way = new Direction(Stage.IN_STEP, "", 0, Duration.ZERO);
-    director.hear(new Peer(TWO.address(), true, way, way, 0, 0, null));
+    director.hear(SamplePeers.peer(TWO.address(), true, way, way, 0, 0, null));
     assertThat(withClients()).containsExactlyInAnyOrder(ONE, TWO);
   }
 
@@ -226,7 +227,7 @@ class ColocatedRealServersTest {
   private static Peer absentPeer(InetAddress address, String reason) {
     var way = new Direction(Stage.APART, reason, 0, null);
     var absence = new Absence("lb2", null, TestDirector.START, false, false);
-    return new Peer(address, true, way, way, 0, 0, null, absence);
+    return new Peer(address, true, way, way, 0, 0, 0, null, absence, 0);
   }
 
   private void timeOutPeersCheck() {

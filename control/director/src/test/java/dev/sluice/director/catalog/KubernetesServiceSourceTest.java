@@ -129,7 +129,9 @@ class KubernetesServiceSourceTest {
 
   private static void hear(
       TestDirector director, String name, PeerReport.@Nullable Kubernetes its) {
-    var report = new PeerReport("1", List.of(), 0, List.of(), null, null, its, Map.of(), null);
+    var report =
+        new PeerReport(
+            "1", List.of(), 0, List.of(), null, null, its, Map.of(), null, Set.of(), null);
     director.hear(
         TestDirector.peer(
             SyncSnapshot.Stage.IN_STEP,

@@ -8,6 +8,7 @@ import dev.sluice.check.CheckOutcome;
 import dev.sluice.check.CheckPhase;
 import dev.sluice.check.CheckResult;
 import dev.sluice.check.CheckTarget;
+import dev.sluice.config.model.check.WeightReport;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.port.DirectorEffect;
@@ -61,7 +62,9 @@ class RefusedDatagramMonitorTest {
                 1,
                 outcome,
                 0,
-                0)));
+                0,
+                false,
+                WeightReport.NONE)));
   }
 
   @Test

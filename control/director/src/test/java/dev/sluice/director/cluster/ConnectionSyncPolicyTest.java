@@ -14,8 +14,8 @@ import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.director.port.SyncScope;
+import dev.sluice.director.testing.SamplePeers;
 import dev.sluice.director.testing.TestDirector;
-import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.vrrp.VrrpState;
 import java.util.List;
@@ -26,7 +26,7 @@ class ConnectionSyncPolicyTest {
   private final TestDirector director = TestDirector.of(SYNC + instance(100) + service());
 
   private static Peer inSync(boolean handsOver, boolean follows) {
-    return peer(IN_STEP, new DirectorSummary("lb2", handsOver, follows, List.of()));
+    return peer(IN_STEP, SamplePeers.summary("lb2", handsOver, follows, List.of()));
   }
 
   private boolean holdsResets() {

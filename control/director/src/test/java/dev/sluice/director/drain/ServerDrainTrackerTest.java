@@ -12,10 +12,10 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.testing.Blocks;
+import dev.sluice.director.testing.SamplePeers;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.director.testing.TestPair;
 import dev.sluice.lvs.ServiceTable;
-import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DrainedServerUsage;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpState;
@@ -222,7 +222,7 @@ class ServerDrainTrackerTest {
     TestDirector backup = TestDirector.of(Blocks.SYNC + FILE);
     backup.hear(
         TestDirector.peer(
-            SyncSnapshot.Stage.IN_STEP, new DirectorSummary("old", false, false, List.of())));
+            SyncSnapshot.Stage.IN_STEP, SamplePeers.summary("old", false, false, List.of())));
     backup.busy = Set.of(Blocks.ONE);
     drain(backup);
     backup.pass(120_000);

@@ -9,6 +9,7 @@ import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.director.testing.Blocks;
+import dev.sluice.director.testing.SamplePeers;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.director.testing.TestPair;
 import dev.sluice.lvs.ServiceTable;
@@ -49,7 +50,7 @@ class SiteDrainsTest {
     SyncSnapshot.Peer peer =
         TestDirector.peer(
             SyncSnapshot.Stage.IN_STEP, TestDirector.of(Blocks.SYNC + site + SERVICE).told());
-    return new SyncSnapshot.Peer(
+    return SamplePeers.peer(
         Blocks.ip(address), true, peer.inbound(), peer.outbound(), 0, 0, peer.summary());
   }
 

@@ -17,11 +17,11 @@ import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.director.testing.Blocks;
+import dev.sluice.director.testing.SamplePeers;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.director.testing.TestPair;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.sync.DirectorHealthReport;
-import dev.sluice.sync.DirectorSummary;
 import dev.sluice.vrrp.VrrpState;
 import java.util.List;
 import java.util.Map;
@@ -58,7 +58,7 @@ class HandoverTest {
 
   @Test
   void nothingMovesBeforeTheSuccessorHoldsItsResets() {
-    pair.fromB = s -> new DirectorSummary(s.name(), false, false, s.routers());
+    pair.fromB = s -> SamplePeers.summary(s.name(), false, false, s.routers());
     SwitchoverAnswer answer = switchOver(false, false);
     assertThat(answer.result()).isEqualTo(MoveResult.REFUSED);
     assertThat(answer.reason()).contains("did not prepare");

@@ -28,7 +28,7 @@ class HealthReportIndexTest {
     var index =
         new HealthReportIndex(
             Stream.of(web, marked, dns, withoutRule, tls)
-                .map(key -> new Service(key, true, true, List.of()))
+                .map(key -> new Service(key, true, true, List.of(), false))
                 .toList());
     var rule = new MarkRule(1, 4, "", null, null, null, Ports.ALL, Ports.ALL);
     var finder = new VipServiceFinder(List::of, List.of(rule), _ -> true);

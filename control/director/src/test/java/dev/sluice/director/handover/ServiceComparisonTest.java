@@ -17,13 +17,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ServiceComparisonTest {
-  private static final Server BUSY = new Server(ONE, true, true);
-  private static final Server IDLE = new Server(ONE, true, false);
-  private static final Server DOWN = new Server(ONE, false, false);
-  private static final Server SPARE = new Server(TWO, true, false);
+  private static final Server BUSY = new Server(ONE, true, true, false, false, true);
+  private static final Server IDLE = new Server(ONE, true, false, false, false, true);
+  private static final Server DOWN = new Server(ONE, false, false, false, false, false);
+  private static final Server SPARE = new Server(TWO, true, false, false, false, true);
 
   private static Service web(boolean quorum, Server... servers) {
-    return new Service(WEB, true, quorum, List.of(servers));
+    return new Service(WEB, true, quorum, List.of(servers), false);
   }
 
   private static DirectorServingState capability(String name, String site, Service... services) {
@@ -52,7 +52,7 @@ class ServiceComparisonTest {
   }
 
   private static Server scheduled(Server server, boolean presumed) {
-    return new Server(server.key(), true, false, presumed, true);
+    return new Server(server.key(), true, false, presumed, true, true);
   }
 
   @Test
@@ -108,18 +108,21 @@ class ServiceComparisonTest {
 
   @Test
   void aFaultThatBothShareIsNoLoss() {
-    var unforwarded = new Service(WEB, false, true, List.of(IDLE));
+    var unforwarded = new Service(WEB, false, true, List.of(IDLE), false);
     assertThat(losses(web(true, IDLE), unforwarded))
         .containsExactly("lb2 cannot forward 192.0.2.10:80/tcp");
     assertThat(losses(unforwarded, unforwarded)).isEmpty();
     assertThat(losses(web(false, DOWN), web(false, DOWN))).isEmpty();
-    assertThat(losses(web(true, new Server(ONE, false, true), SPARE), web(true, DOWN, SPARE)))
+    assertThat(
+            losses(
+                web(true, new Server(ONE, false, true, false, false, false), SPARE),
+                web(true, DOWN, SPARE)))
         .isEmpty();
   }
 
   @Test
   void asManyServersAreNotTheSameServers() {
-    Service here = web(true, BUSY, new Server(TWO, false, false));
+    Service here = web(true, BUSY, new Server(TWO, false, false, false, false, false));
     Service there = web(true, DOWN, SPARE);
     assertThat(compare("north", here, there).differences())
         .map(SuccessorShortcoming::kind)

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.director.handover.SuccessorChoice.Refusal;
 import dev.sluice.director.handover.SuccessorChoice.Successor;
+import dev.sluice.director.testing.SamplePeers;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
 import dev.sluice.sync.DirectorSummary.State;
@@ -26,14 +27,15 @@ class SuccessorChoiceTest {
     return peer(
         number,
         giving,
-        new DirectorSummary("lb" + number + ".example", false, false, List.of(router)));
+        SamplePeers.summary("lb" + number + ".example", false, false, List.of(router)));
   }
 
   private static Peer peer(int number, Stage stage, @Nullable DirectorSummary summary) {
     Direction way =
         new Direction(
             stage, stage == Stage.APART ? "it does not answer at TCP port 8849" : "", 0, null);
-    return new Peer(InetAddress.ofLiteral("192.0.2." + number), true, way, way, 0, 0, summary);
+    return SamplePeers.peer(
+        InetAddress.ofLiteral("192.0.2." + number), true, way, way, 0, 0, summary);
   }
 
   private static SuccessorChoice choose(@Nullable String to, Peer... peers) {
@@ -79,7 +81,7 @@ class SuccessorChoiceTest {
     var other = new Router(52, State.BACKUP, 100, List.of(VIP));
     refused(
         choose(
-            null, peer(2, Stage.IN_STEP, new DirectorSummary("lb2", false, false, List.of(other)))),
+            null, peer(2, Stage.IN_STEP, SamplePeers.summary("lb2", false, false, List.of(other)))),
         "has no vrrp_instance with virtual_router_id 51 and 192.0.2.100");
     assertThat(choose(null, peer(2, State.BACKUP, 100, Stage.SNAPSHOT)))
         .isEqualTo(
@@ -127,7 +129,9 @@ class SuccessorChoiceTest {
     Peer well = peer(2, State.BACKUP, 100, Stage.IN_STEP);
     var full = new Direction(Stage.SNAPSHOT, "", 0, null, null, false, 7, Gap.NONE);
     var choice =
-        choose(null, new Peer(well.address(), true, well.inbound(), full, 0, 0, well.summary()));
+        choose(
+            null,
+            SamplePeers.peer(well.address(), true, well.inbound(), full, 0, 0, well.summary()));
     refused(choice, "no room");
     refused(choice, "--force");
   }

@@ -2,6 +2,7 @@ package dev.sluice.director.peer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.director.testing.SamplePeers;
 import dev.sluice.sync.SyncSnapshot.Direction;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
@@ -14,7 +15,8 @@ class ConnectionSyncGateTest {
   private static Peer peer(int number, Stage stage, boolean tried) {
     Direction way = new Direction(stage, "", 0, null);
     Direction other = new Direction(Stage.APART, "", 0, null);
-    return new Peer(InetAddress.ofLiteral("192.0.2." + number), tried, way, other, 0, 0, null);
+    return SamplePeers.peer(
+        InetAddress.ofLiteral("192.0.2." + number), tried, way, other, 0, 0, null);
   }
 
   private static boolean awaits(Peer... peers) {

@@ -10,6 +10,7 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.testing.Blocks;
+import dev.sluice.director.testing.SamplePeers;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Exclusion;
@@ -111,8 +112,21 @@ class MaglevMismatchDetectorTest {
     var way = new SyncSnapshot.Direction(SyncSnapshot.Stage.IN_STEP, "", 0, null);
     var summary =
         new DirectorSummary(
-            "lb2", false, false, List.of(), Set.of(), tables, null, SiteDrainCommands.NONE);
-    return List.of(new SyncSnapshot.Peer(PEER, true, way, way, 0, 0, summary));
+            "lb2",
+            false,
+            false,
+            List.of(),
+            Set.of(),
+            tables,
+            null,
+            SiteDrainCommands.NONE,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null);
+    return List.of(SamplePeers.peer(PEER, true, way, way, 0, 0, summary));
   }
 
   @Test
@@ -158,7 +172,7 @@ class MaglevMismatchDetectorTest {
             MaglevSyncExemption.findBlocker(ours, peer(List.of(digest(THREE, reals(1)).summary()))))
         .startsWith(PEER.getHostAddress() + " has another maglev table");
     var apart = new SyncSnapshot.Direction(SyncSnapshot.Stage.APART, "", 0, null);
-    var away = new SyncSnapshot.Peer(PEER, true, apart, apart, 0, 0, null);
+    var away = SamplePeers.peer(PEER, true, apart, apart, 0, 0, null);
     assertThat(MaglevSyncExemption.findBlocker(ours, List.of(away)))
         .isEqualTo(PEER.getHostAddress() + " is not connected");
     assertThat(MaglevSyncExemption.findBlocker(List.of(), List.of(away))).contains("this director");

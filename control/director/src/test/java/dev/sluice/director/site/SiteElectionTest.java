@@ -15,6 +15,7 @@ import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.director.testing.Blocks;
+import dev.sluice.director.testing.SamplePeers;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
@@ -53,7 +54,7 @@ class SiteElectionTest {
 
   private static Peer at(String address, TestDirector director) {
     Peer like = TestDirector.peer(Stage.IN_STEP, director.told());
-    return new Peer(
+    return SamplePeers.peer(
         Blocks.ip(address), true, like.inbound(), like.outbound(), 0, 0, like.summary());
   }
 

@@ -17,6 +17,7 @@ import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.director.testing.Blocks;
+import dev.sluice.director.testing.SamplePeers;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.director.testing.TestPair;
 import dev.sluice.linux.Diagnosis;
@@ -80,7 +81,7 @@ class SiteOverviewBuilderTest {
   }
 
   private static Peer at(String address, Peer like) {
-    return new Peer(
+    return SamplePeers.peer(
         Blocks.ip(address), true, like.inbound(), like.outbound(), 0, 0, like.summary());
   }
 

@@ -12,6 +12,7 @@ import dev.sluice.check.CheckTarget;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.check.WeightReport;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.Director;
 import dev.sluice.director.DirectorView;
@@ -246,7 +247,9 @@ public final class TestDirector {
                     0,
                     outcome,
                     nanos,
-                    nanos - ago.toNanos())));
+                    nanos - ago.toNanos(),
+                    false,
+                    WeightReport.NONE)));
       }
     }
   }
@@ -265,7 +268,9 @@ public final class TestDirector {
             up ? 0 : 1,
             new CheckOutcome(up, null, up ? "connected" : "refused", 0, 0, 0),
             atNanos,
-            atNanos));
+            atNanos,
+            false,
+            WeightReport.NONE));
   }
 
   /** The last recheck is over. */
@@ -298,7 +303,7 @@ public final class TestDirector {
   public static Peer peer(SyncSnapshot.Stage stage, @Nullable DirectorSummary summary) {
     var way =
         new Direction(stage, "", 0, stage == SyncSnapshot.Stage.IN_STEP ? Duration.ZERO : null);
-    return new Peer(Blocks.ip("192.0.2.2"), true, way, way, 0, 0, summary);
+    return SamplePeers.peer(Blocks.ip("192.0.2.2"), true, way, way, 0, 0, summary);
   }
 
   /** Gives an order; the supplier has its outcome, or null while there is none. */

@@ -67,7 +67,12 @@ public final class TestPair {
         s.tables(),
         s.site(),
         s.siteCommands(),
-        health);
+        health,
+        null,
+        null,
+        null,
+        null,
+        null);
   }
 
   /** Whether {@link #a} is MASTER. */

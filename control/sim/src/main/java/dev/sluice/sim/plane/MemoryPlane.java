@@ -64,11 +64,6 @@ public final class MemoryPlane implements ForwardingPlane, ConnectionSyncPlane {
   private boolean refusesTables;
   private boolean adopted;
 
-  /** Creates an empty plane, seeded with the current time. */
-  public MemoryPlane(LongSupplier nanos, List<String> interfaces) {
-    this(nanos, interfaces, nanos.getAsLong());
-  }
-
   /**
    * Creates an empty plane.
    *

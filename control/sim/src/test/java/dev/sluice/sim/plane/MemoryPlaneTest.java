@@ -13,6 +13,7 @@ import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.contract.PlaneContract;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.lvs.contract.SharingContract;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -31,10 +32,9 @@ class MemoryPlaneTest {
   private static final ServiceTable.RealKey SERVER =
       new ServiceTable.RealKey(InetAddress.ofLiteral("10.2.0.11"), 80);
   private static final ServiceTable.Service SERVICE =
-      new ServiceTable.Service(
-          WEB, "rr", List.of(new ServiceTable.Real(SERVER, 1, ForwardingMethod.DR)));
+      SampleServices.of(WEB, "rr", List.of(new ServiceTable.Real(SERVER, 1, ForwardingMethod.DR)));
 
-  private final MemoryPlane plane = new MemoryPlane(() -> 0, List.of("eth0"));
+  private final MemoryPlane plane = new MemoryPlane(() -> 0, List.of("eth0"), 1);
 
   @Nested
   class Forwarding extends PlaneContract {
@@ -71,11 +71,9 @@ class MemoryPlaneTest {
   @Test
   void aStaleHandshakeWithNatCountsAsUnknownWhileConnectionsAreAwaited() {
     var now = new AtomicLong();
-    var winner = new MemoryPlane(now::get, List.of("eth0"));
+    var winner = new MemoryPlane(now::get, List.of("eth0"), 1);
     var server = new ServiceTable.Real(SERVER, 1, ForwardingMethod.NAT);
-    var _ =
-        winner.apply(
-            new ServiceTable(List.of(new ServiceTable.Service(WEB, "rr", List.of(server)))));
+    var _ = winner.apply(new ServiceTable(List.of(SampleServices.of(WEB, "rr", List.of(server)))));
     var _ = winner.packet(WEB, CLIENT, 1, TcpSegmentKind.SYN);
     now.set(1_000_000_000L);
     var _ = winner.packet(WEB, CLIENT, 2, TcpSegmentKind.SYN);
@@ -122,7 +120,7 @@ class MemoryPlaneTest {
 
   private static final class InMemory implements PlaneContract.Subject {
     private long now;
-    private final MemoryPlane plane = new MemoryPlane(() -> now, List.of("eth0"));
+    private final MemoryPlane plane = new MemoryPlane(() -> now, List.of("eth0"), 1);
 
     InMemory() {
       // The contract speaks of the kernel's defaults.

@@ -85,15 +85,7 @@ public final class HttpResponseParser {
    * @param hash whether to compute the MD5 of the body
    * @param maxBodyBytes the size limit; a longer body is an error if it is hashed, and is otherwise
    *     truncated
-   */
-  public HttpResponseParser(boolean hash, long maxBodyBytes) {
-    this(hash, maxBodyBytes, null);
-  }
-
-  /**
-   * Creates a parser that also passes the response to a matcher.
-   *
-   * @param match the matcher, or null if there is none
+   * @param match the matcher that also gets the response, or null if there is none
    */
   public HttpResponseParser(boolean hash, long maxBodyBytes, @Nullable BodyMatcher match) {
     this.match = match;

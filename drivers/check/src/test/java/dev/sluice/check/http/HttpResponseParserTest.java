@@ -27,7 +27,7 @@ class HttpResponseParserTest {
 
   /** Reads it in portions of the given size, then ends the stream when it is not finished. */
   private static HttpResponseParser read(byte[] all, int portion, boolean hash, long max) {
-    var response = new HttpResponseParser(hash, max);
+    var response = new HttpResponseParser(hash, max, null);
     for (int at = 0; at < all.length && !response.finished(); at += portion) {
       response.feed(ByteBuffer.wrap(all, at, Math.min(portion, all.length - at)));
     }

@@ -193,7 +193,7 @@ class Http2Test {
     var pace = new Checker.Pace(Duration.ZERO, 0, Duration.ZERO, Duration.ZERO, false);
     var check =
         new Checker.Http(to, pace, null, null, Checker.HttpVersion.HTTP_2, false, List.of(url));
-    return new Http2UrlConversation(check, url, new HttpResponseParser(false, 1000));
+    return new Http2UrlConversation(check, url, new HttpResponseParser(false, 1000, null));
   }
 
   /** Takes the bytes that it wants to send, and returns the number of those in DATA frames. */

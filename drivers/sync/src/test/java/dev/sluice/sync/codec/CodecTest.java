@@ -216,7 +216,7 @@ class CodecTest {
             .with(DirectorSummary.Impairment.MISSING_OBJECT);
     same(
         "00000005 0b 00 0001 61" + "00000007 0c 33 02 96 02 0002",
-        new SyncMessage.Summary(new DirectorSummary("a", false, false, List.of(web))));
+        new SyncMessage.Summary(Samples.summary("a", false, false, List.of(web))));
     same("00000009 47 0000000000000102", new SyncMessage.WallClock(258));
   }
 
@@ -249,7 +249,8 @@ class CodecTest {
     var eight = Collections.nCopies(8, address("192.0.2.100"));
     for (boolean marked : new boolean[] {false, true}) {
       var web =
-          new Router(51, State.MASTER, 150, eight, 0, DirectorSummary.Impairment.NONE, marked, null);
+          new Router(
+              51, State.MASTER, 150, eight, 0, DirectorSummary.Impairment.NONE, marked, null);
       assertThat(web.listsAllAddresses()).isEqualTo(marked);
       same(
           "00000005 0b 00 0001 61"
@@ -257,7 +258,7 @@ class CodecTest {
               + "0c 33 02 96"
               + "04 c0000264".repeat(8)
               + (marked ? "00" : ""),
-          new SyncMessage.Summary(new DirectorSummary("a", false, false, List.of(web))));
+          new SyncMessage.Summary(Samples.summary("a", false, false, List.of(web))));
     }
   }
 
@@ -282,7 +283,7 @@ class CodecTest {
     var web =
         new Router(
             51, State.BACKUP, 100, List.of(), 0, DirectorSummary.Impairment.NONE, true, onlyCopies);
-    return new SyncMessage.Summary(new DirectorSummary("a", false, false, List.of(web)));
+    return new SyncMessage.Summary(Samples.summary("a", false, false, List.of(web)));
   }
 
   /** Frames that the first releases skip. */
@@ -294,10 +295,10 @@ class CodecTest {
         "00000008 0b 01 0002 6c627332"
             + "00000009 0c 33 02 96 04 c0000264"
             + "00000015 0c 34 03 ff 10 20010db8000000000000000000000001",
-        new SyncMessage.Summary(new DirectorSummary("lbs2", true, false, List.of(web, web6))));
+        new SyncMessage.Summary(Samples.summary("lbs2", true, false, List.of(web, web6))));
     same(
         "00000005 0b 02 0000 61",
-        new SyncMessage.Summary(new DirectorSummary("a", false, true, List.of())));
+        new SyncMessage.Summary(Samples.summary("a", false, true, List.of())));
     same(
         "00000024 30 01 000000000000 08" + "00".repeat(24) + "80 6279" + "00000005 0b 01 0000 61",
         new SyncMessage.Summary(
@@ -330,7 +331,13 @@ class CodecTest {
                 Set.of(address("192.0.2.100")),
                 List.of(new DirectorSummary.MaglevSummary("s", 1, 2, 3, 4, true, true)),
                 null,
-                SiteDrainCommands.NONE)));
+                SiteDrainCommands.NONE,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null)));
     // So do the site, and the orders about sites.
     same(
         "00000002 0f 6e" + "0000000b 10 0000000000000007 01 73" + "00000005 0b 00 0000 61",
@@ -343,7 +350,13 @@ class CodecTest {
                 Set.of(),
                 null,
                 "n",
-                SiteDrainCommands.NONE.with("s", true, 7))));
+                SiteDrainCommands.NONE.with("s", true, 7),
+                null,
+                null,
+                null,
+                null,
+                null,
+                null)));
   }
 
   private static InetAddress address(String text) {
@@ -423,7 +436,7 @@ class CodecTest {
           written(
               new SyncMessage.Hello(1, 1, 5),
               new SyncMessage.Summary(
-                  new DirectorSummary(
+                  Samples.summary(
                       "lb",
                       false,
                       false,

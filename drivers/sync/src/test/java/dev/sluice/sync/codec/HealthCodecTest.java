@@ -34,7 +34,20 @@ class HealthCodecTest {
   private static SyncMessage summary(@Nullable DirectorHealthReport health) {
     return new SyncMessage.Summary(
         new DirectorSummary(
-            "a", false, false, List.of(), Set.of(), null, null, SiteDrainCommands.NONE, health));
+            "a",
+            false,
+            false,
+            List.of(),
+            Set.of(),
+            null,
+            null,
+            SiteDrainCommands.NONE,
+            health,
+            null,
+            null,
+            null,
+            null,
+            null));
   }
 
   @Test
@@ -46,8 +59,7 @@ class HealthCodecTest {
             90,
             List.of(InetAddress.ofLiteral("192.0.2.10")),
             200);
-    SyncMessage sent =
-        new SyncMessage.Summary(new DirectorSummary("a", false, false, List.of(router)));
+    SyncMessage sent = new SyncMessage.Summary(Samples.summary("a", false, false, List.of(router)));
     byte[] bytes = CodecTest.written(sent);
     assertThat(bytes).endsWith(4, 192, 0, 2, 10, 1, 200);
     assertThat(read(bytes)).containsExactly(sent);
@@ -103,9 +115,12 @@ class HealthCodecTest {
   @Test
   void theBytesStayAsTheyAre() throws IOException {
     InetAddress vip = InetAddress.ofLiteral("192.0.2.100");
-    var server = new Server(new RealKey(InetAddress.ofLiteral("10.0.0.11"), 8080), true, false);
+    var server =
+        new Server(
+            new RealKey(InetAddress.ofLiteral("10.0.0.11"), 8080), true, false, false, false, true);
     var web =
-        new Service(new VirtualServer.Key(vip, 80, Protocol.TCP), true, true, List.of(server));
+        new Service(
+            new VirtualServer.Key(vip, 80, Protocol.TCP), true, true, List.of(server), false);
     CodecTest.same(
         head(1, 1, 1, 1)
             + "00000005 12 c0000264"

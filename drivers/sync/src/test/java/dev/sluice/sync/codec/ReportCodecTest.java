@@ -43,6 +43,8 @@ class ReportCodecTest {
             null,
             null,
             Map.of(),
+            null,
+            Set.of(),
             null));
   }
 
@@ -132,7 +134,9 @@ class ReportCodecTest {
         quorums,
         cluster,
         Map.of(random.nextLong(), random.nextLong()),
-        new PeerReport.FileRevision("192.0.2.1", "1 2"));
+        new PeerReport.FileRevision("192.0.2.1", "1 2"),
+        Set.of(),
+        null);
   }
 
   /** Its frames come first, and have types that earlier releases skip. */
@@ -146,26 +150,42 @@ class ReportCodecTest {
             + "00000002 26 73"
             + "00000005 27 c0000264"
             + DIRECTOR,
-        summary(new PeerReport("1", List.of("w"), 1, null, quorums)));
+        summary(Samples.report("1", List.of("w"), 1, null, quorums)));
     CodecTest.same(
         REPORT + "00000011 3c 0000000000000002 0000000000000003" + DIRECTOR,
         summary(
-            new PeerReport("1", List.of(), 1, List.of(), null, null, null, Map.of(2L, 3L), null)));
+            new PeerReport(
+                "1",
+                List.of(),
+                1,
+                List.of(),
+                null,
+                null,
+                null,
+                Map.of(2L, 3L),
+                null,
+                Set.of(),
+                null)));
     var cluster = new PeerReport.Kubernetes(true, 2, 3, 4, Samples.ip("192.0.2.100"));
     CodecTest.same(
         REPORT + "0000001a 31 01 0000000000000002 00000003 0000000000000004 c0000264" + DIRECTOR,
-        summary(new PeerReport("1", List.of(), 1, List.of(), null, null, cluster, Map.of(), null)));
+        summary(
+            new PeerReport(
+                "1", List.of(), 1, List.of(), null, null, cluster, Map.of(), null, Set.of(),
+                null)));
     var revision = new PeerReport.FileRevision("::1", "5 a");
     CodecTest.same(
         REPORT + "00000008 34 03 3a3a31 352061" + DIRECTOR,
         summary(
-            new PeerReport("1", List.of(), 1, List.of(), null, null, null, Map.of(), revision)));
+            new PeerReport(
+                "1", List.of(), 1, List.of(), null, null, null, Map.of(), revision, Set.of(),
+                null)));
   }
 
   @Test
   void digestsOfAnotherFormatAreNotCompared() throws IOException {
     byte[] bytes = HexFormat.of().parseHex((REPORT + "00000002 20 02" + DIRECTOR).replace(" ", ""));
-    assertThat(read(bytes)).containsExactly(summary(new PeerReport("1", List.of(), 1, null, null)));
+    assertThat(read(bytes)).containsExactly(summary(Samples.report("1", List.of(), 1, null, null)));
   }
 
   @Test
@@ -178,9 +198,9 @@ class ReportCodecTest {
   void aWarningArrivesAsOneShortLine() throws IOException {
     String wide = "\u20ac".repeat(FrameFormat.MAX_REASON_CHARS);
     SyncMessage sent =
-        summary(new PeerReport("1", List.of("a\n\u001b[2J", wide + wide), 2, null, null));
+        summary(Samples.report("1", List.of("a\n\u001b[2J", wide + wide), 2, null, null));
     assertThat(read(CodecTest.written(sent)))
-        .containsExactly(summary(new PeerReport("1", List.of("a  [2J", wide), 2, null, null)));
+        .containsExactly(summary(Samples.report("1", List.of("a  [2J", wide), 2, null, null)));
   }
 
   @Test
@@ -227,7 +247,7 @@ class ReportCodecTest {
     CodecTest.same(sent, problems(1, line("w", "r")));
     assertThat(read(hex(sent.replace("21 32", "21 fe"))))
         .as("to a reader that does not know the type")
-        .containsExactly(summary(new PeerReport("1", List.of("w"), 1, null, null)));
+        .containsExactly(summary(Samples.report("1", List.of("w"), 1, null, null)));
     assertThat(read(hex(sent.replace("21 32", "22 32").replace("000172", "000172 ff"))))
         .as("with a field of a later version")
         .containsExactly(problems(1, line("w", "r")));

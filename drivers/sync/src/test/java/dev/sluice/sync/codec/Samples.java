@@ -11,12 +11,19 @@ import dev.sluice.lvs.connection.SyncedConnection.LocalPort;
 import dev.sluice.lvs.connection.SyncedConnection.Server;
 import dev.sluice.lvs.connection.SyncedConnection.SipCall;
 import dev.sluice.lvs.connection.SyncedConnection.TcpOffsets;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.PeerReport;
+import dev.sluice.sync.ServiceDigests;
+import dev.sluice.sync.SiteDrainCommands;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
-/** Connections for tests. */
+/** Connections and summaries for tests. */
 final class Samples {
   static final Server WEB =
       new Server(
@@ -132,5 +139,49 @@ final class Samples {
               like.detail()));
     }
     return all;
+  }
+
+  /** A summary that describes only VRRP instances. */
+  static DirectorSummary summary(
+      String name,
+      boolean handingOver,
+      boolean assistingHandover,
+      List<DirectorSummary.Router> routers) {
+    return new DirectorSummary(
+        name,
+        handingOver,
+        assistingHandover,
+        routers,
+        Set.of(),
+        null,
+        null,
+        SiteDrainCommands.NONE,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null);
+  }
+
+  /** A report without problem codes, Kubernetes state, file digests or revision. */
+  static PeerReport report(
+      String version,
+      List<String> trouble,
+      int troubleCount,
+      @Nullable ServiceDigests services,
+      PeerReport.@Nullable Quorums quorums) {
+    return new PeerReport(
+        version,
+        trouble,
+        troubleCount,
+        List.of(),
+        services,
+        quorums,
+        null,
+        Map.of(),
+        null,
+        Set.of(),
+        null);
   }
 }

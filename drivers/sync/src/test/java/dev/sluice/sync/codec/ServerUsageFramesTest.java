@@ -27,7 +27,7 @@ class ServerUsageFramesTest {
     var bytes = new ByteArrayOutputStream();
     var writer = new FrameWriter(bytes);
     frames.write(writer);
-    writer.write(new SyncMessage.Summary(new DirectorSummary("lb1", false, false, List.of())));
+    writer.write(new SyncMessage.Summary(Samples.summary("lb1", false, false, List.of())));
     writer.flush();
     var reader = new FrameReader();
     reader.fill(new ByteArrayInputStream(bytes.toByteArray()));

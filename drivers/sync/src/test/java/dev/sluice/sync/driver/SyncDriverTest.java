@@ -137,7 +137,12 @@ class SyncDriverTest {
               null,
               "north",
               SiteDrainCommands.NONE,
-              health);
+              health,
+              null,
+              null,
+              null,
+              null,
+              null);
       two.driver.publishSummary(summary);
       until("the summary", () -> summary.equals(one.peer().summary()));
     }
@@ -205,7 +210,20 @@ class SyncDriverTest {
 
   private static DirectorSummary inSite(String site) {
     return new DirectorSummary(
-        "lb", false, false, List.of(), Set.of(), null, site, SiteDrainCommands.NONE);
+        "lb",
+        false,
+        false,
+        List.of(),
+        Set.of(),
+        null,
+        site,
+        SiteDrainCommands.NONE,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null);
   }
 
   @Test

@@ -18,7 +18,7 @@ class ConnectionAttemptExchangeTest {
   private static final long SECOND = 1_000_000_000L;
   private static final InetAddress ADDRESS = InetAddress.ofLiteral("192.0.2.2");
   private static final Direction WAY = new Direction(Stage.IN_STEP, "", 0, null);
-  private static final Peer PEER = new Peer(ADDRESS, true, WAY, WAY, 0, 0, null);
+  private static final Peer PEER = new Peer(ADDRESS, true, WAY, WAY, 0, 0, 0, null, null, 0);
   private static final ConnectionAttemptCounts COUNTS =
       new ConnectionAttemptCounts(Map.of(VirtualServer.Key.ofMark(7, 4), List.of(1)));
 

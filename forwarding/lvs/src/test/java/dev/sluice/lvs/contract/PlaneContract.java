@@ -121,7 +121,7 @@ public abstract class PlaneContract {
   }
 
   private static ServiceTable table(VirtualServer.Key key, String scheduler, List<Real> reals) {
-    return new ServiceTable(List.of(new ServiceTable.Service(key, scheduler, reals)));
+    return new ServiceTable(List.of(SampleServices.of(key, scheduler, reals)));
   }
 
   static ServiceTable web(String scheduler, int... weights) {
@@ -438,9 +438,9 @@ public abstract class PlaneContract {
       s.apply(
           new ServiceTable(
               List.of(
-                  new ServiceTable.Service(WEB, "rr", List.of(real(11, 1))),
-                  new ServiceTable.Service(tcpDns, "rr", List.of(real(12, 1))),
-                  new ServiceTable.Service(DNS, "rr", List.of(real(13, 1))))));
+                  SampleServices.of(WEB, "rr", List.of(real(11, 1))),
+                  SampleServices.of(tcpDns, "rr", List.of(real(12, 1))),
+                  SampleServices.of(DNS, "rr", List.of(real(13, 1))))));
       assertThat(s.tcp(20000, SYN)).isEqualTo(11);
       assertThat(s.udp(20000)).isEqualTo(13);
     }

@@ -92,7 +92,7 @@ public abstract class SharingContract {
             SynProxy.OFF,
             Activation.ALWAYS);
     return new ServiceTable(
-        List.of(new ServiceTable.Service(WEB, "rr", List.of(reals)).withFeatures(features)));
+        List.of(SampleServices.of(WEB, "rr", List.of(reals)).withFeatures(features)));
   }
 
   @Test

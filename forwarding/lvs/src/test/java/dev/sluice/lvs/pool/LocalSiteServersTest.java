@@ -20,7 +20,7 @@ class LocalSiteServersTest extends PoolFixture {
             List.of(new Net(ip("10.0.0.0"), 30)),
             new Share(borrowBelow, false),
             new Share(1, false));
-    setup.policy = new PoolPolicy(Duration.ZERO, failOpen, 0, List.of(), tiers);
+    setup.policy = new PoolPolicy(Duration.ZERO, failOpen, 0, List.of(), tiers, null);
     String _ = start();
   }
 

@@ -95,7 +95,8 @@ abstract class PoolFixture {
               policy),
           ConnectionLimits.none(),
           scripts,
-          reals);
+          reals,
+          null);
     }
   }
 

@@ -19,14 +19,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Slow start and fail-open. */
 class PoolPolicyTest extends PoolFixture {
   private static PoolPolicy slowly(int seconds) {
-    return new PoolPolicy(Duration.ofSeconds(seconds), null);
+    return new PoolPolicy(Duration.ofSeconds(seconds), null, 0, List.of(), null, null);
   }
 
   private static PoolPolicy open(int below, int until, boolean percent) {
     return new PoolPolicy(
         Duration.ZERO,
         new PoolPolicy.FailOpen(
-            new PoolPolicy.Share(below, percent), new PoolPolicy.Share(until, percent)));
+            new PoolPolicy.Share(below, percent), new PoolPolicy.Share(until, percent)),
+        0,
+        List.of(),
+        null,
+        null);
   }
 
   @Test

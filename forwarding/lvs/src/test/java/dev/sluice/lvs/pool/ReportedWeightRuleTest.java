@@ -247,14 +247,17 @@ class ReportedWeightRuleTest extends PoolFixture {
     var one = new PoolPolicy.Share(1, false);
     setup.policy =
         switch (random.nextInt(4)) {
-          case 0 -> new PoolPolicy(Duration.ZERO, new PoolPolicy.FailOpen(one, one));
+          case 0 ->
+              new PoolPolicy(
+                  Duration.ZERO, new PoolPolicy.FailOpen(one, one), 0, List.of(), null, null);
           case 1 ->
               new PoolPolicy(
                   Duration.ZERO,
                   null,
                   0,
                   List.of(),
-                  new Site.Tiers(List.of(new Net(ip("10.0.0.2"), 31)), one, one));
+                  new Site.Tiers(List.of(new Net(ip("10.0.0.2"), 31)), one, one),
+                  null);
           default -> null;
         };
     return switch (random.nextInt(4)) {

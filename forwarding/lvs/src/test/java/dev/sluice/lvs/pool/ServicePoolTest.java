@@ -10,6 +10,7 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
@@ -18,7 +19,13 @@ import org.junit.jupiter.api.Test;
 /** Servers that fail and return, their weights and states. */
 class ServicePoolTest extends PoolFixture {
   private static final PoolPolicy POLICY =
-      new PoolPolicy(Duration.ofSeconds(2), new FailOpen(new Share(2, false), new Share(3, false)));
+      new PoolPolicy(
+          Duration.ofSeconds(2),
+          new FailOpen(new Share(2, false), new Share(3, false)),
+          0,
+          List.of(),
+          null,
+          null);
 
   @Test
   void alphaOffAddsEveryServerAtOnceWithoutNotification() {

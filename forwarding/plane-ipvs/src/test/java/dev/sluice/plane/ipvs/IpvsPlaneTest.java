@@ -17,6 +17,7 @@ import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Timeouts;
 import dev.sluice.lvs.contract.PlaneContract;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.ipvs.KernelSyncDaemon.Role;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -305,8 +306,7 @@ class IpvsPlaneTest {
           List.of(
               web.reals().getFirst(),
               web.reals().getLast().withExclusion(ServiceTable.Exclusion.DRAIN_EXPIRED));
-      var _ =
-          plane.apply(new ServiceTable(List.of(new ServiceTable.Service(web.key(), "rr", reals))));
+      var _ = plane.apply(new ServiceTable(List.of(SampleServices.of(web.key(), "rr", reals))));
       // The director's own stack gets it, and resets the client.
       Await.until(
           "the server has left the kernel",

@@ -8,6 +8,7 @@ import dev.sluice.linux.KernelVersion;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Service;
+import dev.sluice.lvs.contract.SampleServices;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Set;
@@ -52,7 +53,7 @@ class UnsupportedServiceFinderTest {
   @Test
   void fullNatIsNotTakenForNat() {
     var real = new ServiceTable.Real(GRE.reals().getFirst().key(), 1, ForwardingMethod.FULLNAT);
-    assertThat(verdict(new Service(GRE.key(), "rr", List.of(real)), "6.1.0"))
+    assertThat(verdict(SampleServices.of(GRE.key(), "rr", List.of(real)), "6.1.0"))
         .contains("FNAT", "eBPF plane");
   }
 }

@@ -17,6 +17,7 @@ import dev.sluice.lvs.ServiceTable.Prefix;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Timeouts;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.Verdict;
@@ -63,9 +64,9 @@ class AdmissionTest {
     var server6 = new Real(new RealKey(Rig.ip("2001:db8:2::11"), 80), 1, ForwardingMethod.DR);
     return new ServiceTable(
         List.of(
-            new ServiceTable.Service(Rig.WEB, "rr", Rig.reals(1, 1)).withFeatures(features),
-            new ServiceTable.Service(OTHER, "rr", Rig.reals(1, 1)).withFeatures(features),
-            new ServiceTable.Service(WEB6, "rr", List.of(server6)).withFeatures(features)),
+            SampleServices.of(Rig.WEB, "rr", Rig.reals(1, 1)).withFeatures(features),
+            SampleServices.of(OTHER, "rr", Rig.reals(1, 1)).withFeatures(features),
+            SampleServices.of(WEB6, "rr", List.of(server6)).withFeatures(features)),
         List.of(),
         blocked);
   }

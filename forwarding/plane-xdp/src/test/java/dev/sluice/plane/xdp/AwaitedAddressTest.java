@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Activation;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import java.util.List;
@@ -16,8 +17,7 @@ import org.junit.jupiter.api.Test;
 class AwaitedAddressTest {
   private static final String VIP = Rig.WEB.address().getHostAddress();
 
-  private final ServiceTable.Service service =
-      new ServiceTable.Service(Rig.WEB, "rr", Rig.reals(1));
+  private final ServiceTable.Service service = SampleServices.of(Rig.WEB, "rr", Rig.reals(1));
 
   @Test
   void itsPacketsAreForwardedOnlyWhileTheAddressIsHereAndNeverReset() {

@@ -21,6 +21,7 @@ import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.ServiceTable.Service;
 import dev.sluice.lvs.ServiceTable.Timeouts;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +36,7 @@ import org.junit.jupiter.api.Test;
 @Tag("xdp")
 class CapacityCheckTest {
   private static Service service(int number, String scheduler, List<Real> reals) {
-    return new Service(Rig.key(Protocol.TCP, "192.0.2." + number, 80), scheduler, reals);
+    return SampleServices.of(Rig.key(Protocol.TCP, "192.0.2." + number, 80), scheduler, reals);
   }
 
   private static List<Real> many(int network, int count) {
@@ -139,7 +140,7 @@ class CapacityCheckTest {
                   new MarkRule(
                       7, 4, "", null, null, null, Ports.ALL, new Ports(1000 + i, 1000 + i)))
               .toList();
-      Service marked = new Service(mark, "rr", Rig.reals(1));
+      Service marked = SampleServices.of(mark, "rr", Rig.reals(1));
       Service web = service(10, "rr", Rig.reals(1));
       ApplyResult result = rig.plane.apply(new ServiceTable(List.of(listed, marked, web), rules));
       rig.resolve();

@@ -10,10 +10,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.lab.ExternalCommand;
-import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.PortRig.Family;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.layout.Verdict;
@@ -72,7 +72,7 @@ class CollisionTest {
           r.otherServices =
               Stream.of(81, 82)
                   .map(port ->
-                      new ServiceTable.Service(
+                      SampleServices.of(
                           Rig.key(protocol, family.vip, port),
                           "rr",
                           List.of(new Real(r.key(1), 1, NAT))))

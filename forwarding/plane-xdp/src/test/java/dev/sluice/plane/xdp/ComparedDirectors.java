@@ -9,6 +9,7 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -102,7 +103,7 @@ final class ComparedDirectors implements AutoCloseable {
       for (Method method : Method.values()) {
         for (Protocol protocol : List.of(Protocol.TCP, Protocol.UDP)) {
           var key = Rig.key(protocol, method.vip(ipv6), PORT);
-          services.add(new ServiceTable.Service(key, "rr", List.of(method.real(ipv6))));
+          services.add(SampleServices.of(key, "rr", List.of(method.real(ipv6))));
         }
         addresses.append("addr add %s dev lo\n".formatted(method.vip(ipv6)));
         rules.append(natRules(method, ipv6));

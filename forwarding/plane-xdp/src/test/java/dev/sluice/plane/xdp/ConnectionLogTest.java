@@ -27,6 +27,7 @@ import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.PortRig.Family;
 import dev.sluice.plane.xdp.Rig.Hook;
 import java.net.InetSocketAddress;
@@ -173,7 +174,7 @@ class ConnectionLogTest {
     with(
         ALL,
         (r, _) -> {
-          var other = new ServiceTable.Service(Rig.DNS, "rr", Rig.reals(1));
+          var other = SampleServices.of(Rig.DNS, "rr", Rig.reals(1));
           r.otherServices = List.of(other.withFeatures(LOGGED));
           r.features = Features.NONE.withRedispatch(true);
           r.serve(2);
@@ -298,7 +299,7 @@ class ConnectionLogTest {
       run(ports -> {
         var key = Rig.key(Protocol.UDP, family.vip, 80);
         Real real = PortRig.server(servers, 8080, 1, ClientAddress.HIDDEN);
-        var service = new ServiceTable.Service(key, "rr", List.of(real));
+        var service = SampleServices.of(key, "rr", List.of(real));
         ports.rig.apply(new ServiceTable(List.of(service.withFeatures(LOGGED))));
         Ends sent = Objects.requireNonNull(ports.send(ports.datagram(1)));
         assertThat(ports.send(ports.datagram(1))).isNotNull();
@@ -326,7 +327,7 @@ class ConnectionLogTest {
       var real = new Real(new RealKey(Rig.ip(family.server), 0), 1, DR);
       ports.rig.apply(
           new ServiceTable(
-              List.of(new ServiceTable.Service(key, "rr", List.of(real)).withFeatures(LOGGED)),
+              List.of(SampleServices.of(key, "rr", List.of(real)).withFeatures(LOGGED)),
               List.of(new MarkRule(7, version, "", null, null, null, Ports.ALL, Ports.ALL))));
       assertThat(ports.send(ports.syn(1, 1000, FIRST))).isNotNull();
       assertThat(only(ports.rig))

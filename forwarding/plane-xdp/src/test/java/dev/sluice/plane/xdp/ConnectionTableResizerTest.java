@@ -10,6 +10,7 @@ import dev.sluice.lvs.DataPlane.RealCounters;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.AddressBytes;
@@ -86,7 +87,7 @@ class ConnectionTableResizerTest {
       RealKey key = new RealKey(Rig.ip((ipv6 ? "2001:db8:2::" : "10.2.0.") + i), port);
       reals.add(new Real(key, 1, ForwardingMethod.DR));
     }
-    return new ServiceTable.Service(service(ipv6, protocol), "rr", reals);
+    return SampleServices.of(service(ipv6, protocol), "rr", reals);
   }
 
   private static byte[] datagram(boolean ipv6, int client) {

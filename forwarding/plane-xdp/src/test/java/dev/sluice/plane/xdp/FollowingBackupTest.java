@@ -10,6 +10,7 @@ import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -54,8 +55,8 @@ class FollowingBackupTest {
     rig.apply(
         new ServiceTable(
             List.of(
-                new ServiceTable.Service(Rig.WEB, "rr", Rig.reals(1, 1, 1)),
-                new ServiceTable.Service(
+                SampleServices.of(Rig.WEB, "rr", Rig.reals(1, 1, 1)),
+                SampleServices.of(
                     Rig.key(Protocol.SCTP, "192.0.2.10", 80), "rr", Rig.reals(1, 1, 1)),
                 new ServiceTable.Service(
                     Rig.key(Protocol.TCP, "192.0.2.10", STICKY_PORT),
@@ -63,7 +64,7 @@ class FollowingBackupTest {
                     new Persistence(300, 32),
                     Features.NONE,
                     Rig.reals(1, 1, 1)),
-                new ServiceTable.Service(Rig.DNS, "rr", Rig.reals(1, 1, 1)))));
+                SampleServices.of(Rig.DNS, "rr", Rig.reals(1, 1, 1)))));
     return rig;
   }
 

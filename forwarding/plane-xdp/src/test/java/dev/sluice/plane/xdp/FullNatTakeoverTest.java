@@ -14,6 +14,7 @@ import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.options.IpvsCompatibility;
@@ -87,7 +88,7 @@ class FullNatTakeoverTest {
               new FullNat(List.of(locals).stream().map(Rig::ip).toList(), ClientAddress.HIDDEN),
               Exclusion.NONE));
     }
-    return new ServiceTable.Service(Rig.key(Protocol.TCP, vip, port), "rr", reals);
+    return SampleServices.of(Rig.key(Protocol.TCP, vip, port), "rr", reals);
   }
 
   /** Services of NAT, and of full NAT in both families. */

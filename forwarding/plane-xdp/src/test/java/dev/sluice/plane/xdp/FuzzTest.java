@@ -11,6 +11,7 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.contract.SampleServers;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.layout.Verdict;
 import java.lang.foreign.Arena;
@@ -90,14 +91,14 @@ class FuzzTest {
 
   private static ServiceTable services() {
     List<ServiceTable.Service> all = new ArrayList<>();
-    all.add(new ServiceTable.Service(Rig.WEB, "rr", Rig.reals(1, 1)));
-    all.add(new ServiceTable.Service(Rig.DNS, "rr", Rig.reals(1, 1)));
+    all.add(SampleServices.of(Rig.WEB, "rr", Rig.reals(1, 1)));
+    all.add(SampleServices.of(Rig.DNS, "rr", Rig.reals(1, 1)));
     all.add(service("192.0.2.11", 80, "10.2.0.13", 8080, ForwardingMethod.NAT, Tunnel.ipip()));
     all.add(service(Fuzz6.VIP, 80, "2001:db8:2::11", 80, ForwardingMethod.DR, Tunnel.ipip()));
     all.add(
         service(Fuzz6.NAT_VIP, 80, "2001:db8:2::13", 8080, ForwardingMethod.NAT, Tunnel.ipip()));
     all.add(
-        new ServiceTable.Service(
+        SampleServices.of(
             Rig.key(Protocol.UDP, Fuzz6.VIP, 53),
             "rr",
             List.of(new Real(new RealKey(Rig.ip("2001:db8:2::12"), 53), 1, ForwardingMethod.DR))));
@@ -116,7 +117,7 @@ class FuzzTest {
   private static ServiceTable.Service service(
       String vip, int port, String server, int serverPort, ForwardingMethod method, Tunnel tunnel) {
     RealKey key = new RealKey(Rig.ip(server), serverPort);
-    return new ServiceTable.Service(
+    return SampleServices.of(
         Rig.key(Protocol.TCP, vip, port),
         "rr",
         List.of(SampleServers.of(key, 1, method, 0, 0, tunnel)));

@@ -14,6 +14,7 @@ import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.contract.SampleServers;
+import dev.sluice.lvs.contract.SampleServices;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -142,6 +143,6 @@ final class FuzzWildcards {
   private static ServiceTable.Service tunnel(String vip, String server, Tunnel tunnel) {
     Real real =
         SampleServers.of(new RealKey(Rig.ip(server), 80), 1, ForwardingMethod.TUN, 0, 0, tunnel);
-    return new ServiceTable.Service(Rig.key(Protocol.TCP, vip, 80), "rr", List.of(real));
+    return SampleServices.of(Rig.key(Protocol.TCP, vip, 80), "rr", List.of(real));
   }
 }

@@ -12,6 +12,7 @@ import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.contract.SampleServers;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.layout.Verdict;
 import java.util.ArrayList;
@@ -196,7 +197,7 @@ class HashedFloodTest {
 
   @Test
   void aBlockedClientIsNotHashed() {
-    var service = new ServiceTable.Service(Rig.WEB, "mh", Rig.reals(1, 1));
+    var service = SampleServices.of(Rig.WEB, "mh", Rig.reals(1, 1));
     var blocked = new ServiceTable.Prefix(Rig.ip("172.16.0.0"), 12);
     try (Rig rig = Rig.open()) {
       rig.apply(
@@ -214,10 +215,9 @@ class HashedFloodTest {
     Real limited =
         SampleServers.of(server.key(), 1, ForwardingMethod.DR, 1_000_000, 0, Tunnel.ipip());
     return Stream.of(
-        new ServiceTable.Service(web, "rr", List.of(server)),
-        new ServiceTable.Service(web, "mh", List.of(limited)),
-        new ServiceTable.Service(
-            web, "mh", List.of(new Real(server.key(), 1, ForwardingMethod.NAT))),
+        SampleServices.of(web, "rr", List.of(server)),
+        SampleServices.of(web, "mh", List.of(limited)),
+        SampleServices.of(web, "mh", List.of(new Real(server.key(), 1, ForwardingMethod.NAT))),
         new ServiceTable.Service(
             web,
             ServiceTable.Scheduling.of("mh"),

@@ -8,6 +8,7 @@ import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.contract.SampleServers;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import java.util.ArrayList;
@@ -43,7 +44,7 @@ class HooksAgreeTest {
     ServiceTable.Service service(Protocol protocol) {
       int port = method == ForwardingMethod.NAT ? 8080 : 80;
       RealKey key = new RealKey(Rig.ip(server), port);
-      return new ServiceTable.Service(
+      return SampleServices.of(
           Rig.key(protocol, vip, 80),
           "rr",
           List.of(SampleServers.of(key, 1, method, 0, 0, tunnel)));

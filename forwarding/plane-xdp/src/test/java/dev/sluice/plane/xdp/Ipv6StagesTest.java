@@ -22,6 +22,7 @@ import dev.sluice.lvs.ServiceTable.Prefix;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Service;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Layout;
@@ -64,9 +65,9 @@ class Ipv6StagesTest {
   private static final String CLIENT = "2001:db8:c::1";
   private static final String VIP = "2001:db8:9::9";
   private static final Real SERVER6 = server("2001:db8:2::21", ForwardingMethod.DR);
-  private static final Service WEB = new Service(Rig.WEB, "rr", Rig.reals(1));
+  private static final Service WEB = SampleServices.of(Rig.WEB, "rr", Rig.reals(1));
   private static final Service DNS6 =
-      new Service(Rig.key(Protocol.UDP, VIP, 53), "rr", List.of(SERVER6));
+      SampleServices.of(Rig.key(Protocol.UDP, VIP, 53), "rr", List.of(SERVER6));
 
   /** The fast path opens no UDP flow, so only the stages forward this. */
   private static final byte[] QUERY =
@@ -181,7 +182,7 @@ class Ipv6StagesTest {
   void anIpv6ServerOfAnIpv4ServiceNeedsThem() {
     try (DetachedPlane plane = DetachedPlane.open(OPTIONS.withFullNat(true))) {
       Real server = server("2001:db8:2::21", ForwardingMethod.FULLNAT);
-      plane.apply(table(new Service(Rig.WEB, "rr", List.of(server))));
+      plane.apply(table(SampleServices.of(Rig.WEB, "rr", List.of(server))));
       assertHasThemOnceThereIsAHook(plane);
     }
   }
@@ -202,7 +203,7 @@ class Ipv6StagesTest {
   void aLargerPlaneKeepsThemForAFirewallMark() {
     try (DetachedPlane before = DetachedPlane.open(OPTIONS);
         DetachedPlane larger = DetachedPlane.open(OPTIONS)) {
-      before.apply(table(new Service(VirtualServer.Key.ofMark(9, 6), "rr", List.of())));
+      before.apply(table(SampleServices.of(VirtualServer.Key.ofMark(9, 6), "rr", List.of())));
       larger.plane().loadSameProgramsAs(before.plane());
       assertHasThemOnceThereIsAHook(larger);
     }
@@ -250,7 +251,7 @@ class Ipv6StagesTest {
   @Test
   void aRefusalLeavesOutOnlyIpv6UntilTheNextReload() {
     Real tunnelled = server("2001:db8:2::22", ForwardingMethod.TUN);
-    var mixed = new Service(Rig.WEB, "rr", List.of(tunnelled, Rig.real(11, 1)));
+    var mixed = SampleServices.of(Rig.WEB, "rr", List.of(tunnelled, Rig.real(11, 1)));
     try (DetachedPlane plane = DetachedPlane.open(OPTIONS)) {
       BpfProgram _ = plane.tc();
       CompletableFuture.runAsync(
@@ -297,7 +298,7 @@ class Ipv6StagesTest {
     byte[] packet = Ip6.packet("2001:db8:86dd::1", CLIENT, Ip6.FRAGMENT, 64, later);
     try (DetachedPlane plane = DetachedPlane.open(OPTIONS)) {
       Real nat = server("10.0.0.11", ForwardingMethod.NAT);
-      plane.apply(table(new Service(Rig.WEB, "rr", List.of(nat))));
+      plane.apply(table(SampleServices.of(Rig.WEB, "rr", List.of(nat))));
       Outcome out = Rig.run(plane.plane().maps().program("sluice_bare_out"), packet);
       assertThat(ipv6Programs(plane.plane())).isEmpty();
       assertThat(out.forwarded(Hook.TC)).isTrue();

@@ -9,6 +9,7 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Verdict;
@@ -110,8 +111,8 @@ class Ipv6Test {
       rig.apply(
           new ServiceTable(
               List.of(
-                  new ServiceTable.Service(WEB, "rr", reals(8080, ForwardingMethod.NAT)),
-                  new ServiceTable.Service(DNS, "rr", reals(5353, ForwardingMethod.NAT)))));
+                  SampleServices.of(WEB, "rr", reals(8080, ForwardingMethod.NAT)),
+                  SampleServices.of(DNS, "rr", reals(5353, ForwardingMethod.NAT)))));
       for (int port = 1000; port < 1040; port++) {
         Outcome out = rig.send(hook, tcp(CLIENT, port, Frame.SYN));
         assertThat(out.forwarded(hook)).isTrue();

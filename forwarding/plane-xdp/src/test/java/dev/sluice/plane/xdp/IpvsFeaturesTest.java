@@ -8,6 +8,7 @@ import dev.sluice.lvs.ServiceTable.MarkRule;
 import dev.sluice.lvs.ServiceTable.Ports;
 import dev.sluice.lvs.ServiceTable.Prefix;
 import dev.sluice.lvs.ServiceTable.Real;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Verdict;
@@ -65,8 +66,7 @@ class IpvsFeaturesTest {
         new MarkRule(
             9, 4, "", null, new Prefix(Rig.ip("203.0.113.0"), 24), null, Ports.ALL, Ports.ALL);
     ServiceTable table =
-        new ServiceTable(
-            List.of(new ServiceTable.Service(mark, "rr", Rig.reals(0))), List.of(rule));
+        new ServiceTable(List.of(SampleServices.of(mark, "rr", Rig.reals(0))), List.of(rule));
     try (Rig rig = Rig.open()) {
       rig.apply(table);
       Frame syn = Frame.tcp().at("203.0.113.5", 80);
@@ -75,8 +75,7 @@ class IpvsFeaturesTest {
       assertThat(rig.send(hook, syn).passed(hook)).isTrue();
       assertThat(rig.verdict(Verdict.BYPASSED)).isEqualTo(1);
       rig.apply(
-          new ServiceTable(
-              List.of(new ServiceTable.Service(mark, "rr", Rig.reals(1))), List.of(rule)));
+          new ServiceTable(List.of(SampleServices.of(mark, "rr", Rig.reals(1))), List.of(rule)));
       assertThat(rig.send(hook, syn).forwarded(hook)).isTrue();
     }
   }

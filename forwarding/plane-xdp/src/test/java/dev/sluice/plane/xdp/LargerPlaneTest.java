@@ -14,6 +14,7 @@ import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Layout;
@@ -84,9 +85,9 @@ class LargerPlaneTest {
   private static ServiceTable table(int servers) {
     return new ServiceTable(
         List.of(
-            new ServiceTable.Service(
+            SampleServices.of(
                 Rig.key(Protocol.TCP, VIP, 80), "rr", reals(80, servers, ForwardingMethod.DR)),
-            new ServiceTable.Service(
+            SampleServices.of(
                 Rig.key(Protocol.TCP, VIP, 81), "rr", reals(81, servers, ForwardingMethod.NAT)),
             new ServiceTable.Service(
                 Rig.key(Protocol.UDP, VIP, 5060),

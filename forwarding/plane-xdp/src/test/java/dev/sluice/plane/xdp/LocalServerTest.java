@@ -11,6 +11,7 @@ import dev.sluice.lvs.ServiceTable.Activation;
 import dev.sluice.lvs.ServiceTable.MarkRule;
 import dev.sluice.lvs.ServiceTable.Ports;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.route.NextHopResolver;
@@ -50,7 +51,7 @@ class LocalServerTest {
           var directors = List.of(Rig.ip(PEER), Rig.ip(BEHIND_ROUTER));
           rig.plane.configure(
               new PlaneSpec(List.of(), 1, 1, 16, false, false, List.of(), List.of(), directors));
-          var service = new ServiceTable.Service(Rig.WEB, "rr", Rig.reals(1));
+          var service = SampleServices.of(Rig.WEB, "rr", Rig.reals(1));
           rig.apply(
               new ServiceTable(List.of(service.withActivation(Activation.EXCEPT_FROM_DIRECTORS))));
           assertOnlyFramesFromThisMacPass(rig, PEER_MAC, REPLACED_MAC, 40_000);
@@ -122,7 +123,7 @@ class LocalServerTest {
   void aNatServerOfAllPortsGoesOnSendingWhileConnectionsAreAwaited() {
     var server =
         new ServiceTable.Real(new RealKey(Rig.ip("203.0.113.1"), 0), 1, ForwardingMethod.NAT);
-    var service = new ServiceTable.Service(VirtualServer.Key.ofMark(9, 4), "rr", List.of(server));
+    var service = SampleServices.of(VirtualServer.Key.ofMark(9, 4), "rr", List.of(server));
     var vips = new ServiceTable.Prefix(Rig.ip("192.0.2.0"), 24);
     var rule = new MarkRule(9, 4, "", null, vips, null, Ports.ALL, Ports.ALL);
     // The source is not an address of the namespace, whose routing would refuse it on arrival.

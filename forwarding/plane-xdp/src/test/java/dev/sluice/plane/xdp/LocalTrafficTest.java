@@ -14,6 +14,7 @@ import dev.sluice.lvs.ServiceTable.Prefix;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Verdict;
@@ -88,8 +89,7 @@ class LocalTrafficTest {
     MarkRule rule =
         new MarkRule(
             9, 4, "", null, new Prefix(Rig.ip("192.0.2.0"), 24), null, Ports.ALL, Ports.ALL);
-    var service =
-        new ServiceTable.Service(VirtualServer.Key.ofMark(9, 4), "rr", List.of(nat("10.2.0.1")));
+    var service = SampleServices.of(VirtualServer.Key.ofMark(9, 4), "rr", List.of(nat("10.2.0.1")));
     try (Rig rig = Rig.open()) {
       serveHere(rig, new ServiceTable(List.of(service), List.of(rule)));
       Ends seen = Ends.of(ip(rig.send(hook, request("198.51.100.1")).bytes()));

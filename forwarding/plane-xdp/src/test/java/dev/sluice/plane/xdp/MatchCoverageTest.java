@@ -20,6 +20,7 @@ import dev.sluice.lvs.ServiceTable.Prefix;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Service;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Layout;
@@ -93,12 +94,12 @@ class MatchCoverageTest {
   }
 
   private Service web(Real... servers) {
-    return new Service(Rig.key(Protocol.TCP, address(0, 10), 80), "rr", List.of(servers));
+    return SampleServices.of(Rig.key(Protocol.TCP, address(0, 10), 80), "rr", List.of(servers));
   }
 
   private Service markService() {
     var key = VirtualServer.Key.ofMark(MARK, version);
-    return new Service(key, "rr", List.of(server(MARK_SERVER, DR)));
+    return SampleServices.of(key, "rr", List.of(server(MARK_SERVER, DR)));
   }
 
   private void apply(Service web, MarkRule... rules) {

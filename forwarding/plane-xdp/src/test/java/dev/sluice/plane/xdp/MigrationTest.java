@@ -13,6 +13,7 @@ import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Event;
@@ -98,7 +99,7 @@ class MigrationTest {
             new Persistence(300, 32),
             Features.NONE,
             services.getFirst().reals()));
-    services.add(new ServiceTable.Service(SERVERLESS, "rr", List.of()));
+    services.add(SampleServices.of(SERVERLESS, "rr", List.of()));
     return new ServiceTable(reversed ? services.reversed() : services);
   }
 
@@ -108,7 +109,7 @@ class MigrationTest {
     for (int i = 11; i <= 13; i++) {
       reals.add(new Real(new RealKey(Rig.ip(net + i), port), 1, method));
     }
-    return new ServiceTable.Service(Rig.key(Protocol.TCP, vip, port), "rr", reals);
+    return SampleServices.of(Rig.key(Protocol.TCP, vip, port), "rr", reals);
   }
 
   /** By client, in turn to all services. */
@@ -259,8 +260,7 @@ class MigrationTest {
       plane.apply(
           new ServiceTable(
               List.of(
-                  new ServiceTable.Service(
-                      first.key(), first.scheduler(), first.reals().subList(0, 2)))));
+                  SampleServices.of(first.key(), first.scheduler(), first.reals().subList(0, 2)))));
       for (int i = 0; i < CLIENTS; i += 6) {
         int before = servers.get(i);
         assertThat(server(plane, i, Frame.ACK)).isEqualTo(before == 13 ? -1 : before);

@@ -14,6 +14,7 @@ import dev.sluice.lvs.DataPlane.Attachment;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.options.XdpMode;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -105,7 +106,7 @@ class NatEndpointsTest {
       for (String server : servers) {
         var key = Rig.key(Protocol.TCP, server.contains(":") ? VIP6 : VIP, port);
         var real = new Real(new RealKey(Rig.ip(server), serverPort), 1, ForwardingMethod.NAT);
-        services.add(new ServiceTable.Service(key, "rr", List.of(real)));
+        services.add(SampleServices.of(key, "rr", List.of(real)));
       }
       return services;
     }

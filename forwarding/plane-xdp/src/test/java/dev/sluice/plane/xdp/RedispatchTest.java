@@ -23,6 +23,7 @@ import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.lvs.scheduler.SchedulerKind;
 import dev.sluice.plane.xdp.PortRig.Family;
 import dev.sluice.plane.xdp.Rig.Hook;
@@ -700,7 +701,7 @@ class RedispatchTest {
           r.scheduler = "ovf";
           r.otherServices =
               List.of(
-                  new ServiceTable.Service(
+                  SampleServices.of(
                       Rig.key(Protocol.TCP, family.vip, 81),
                       "rr",
                       List.of(new ServiceTable.Real(r.key(2), 1, NAT))));

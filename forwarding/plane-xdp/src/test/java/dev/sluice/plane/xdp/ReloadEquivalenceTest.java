@@ -9,6 +9,7 @@ import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.Scheduling;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.lvs.scheduler.SchedulerKind;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
@@ -182,7 +183,7 @@ class ReloadEquivalenceTest {
         }
       }
       Collections.shuffle(reals, random);
-      services.add(new ServiceTable.Service(key, scheduler.label(), reals));
+      services.add(SampleServices.of(key, scheduler.label(), reals));
     }
     Collections.shuffle(services, random);
     return new ServiceTable(services, List.of());

@@ -13,6 +13,7 @@ import dev.sluice.linux.bpf.BpfProgram;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.layout.DeviceTable;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.Verdict;
@@ -203,7 +204,7 @@ final class Rig implements AutoCloseable {
   }
 
   static ServiceTable table(VirtualServer.Key key, String scheduler, List<Real> reals) {
-    return new ServiceTable(List.of(new ServiceTable.Service(key, scheduler, reals)));
+    return new ServiceTable(List.of(SampleServices.of(key, scheduler, reals)));
   }
 
   /** Applies, and gives every server a next hop: 02:00:00:00:00:NN, NN the address's last byte. */

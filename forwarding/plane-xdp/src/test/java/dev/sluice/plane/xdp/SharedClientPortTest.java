@@ -26,6 +26,7 @@ import dev.sluice.lvs.ServiceTable.Ports;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.PortRig.Family;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.layout.Verdict;
@@ -331,8 +332,7 @@ class SharedClientPortTest {
       List<Real> server = List.of(new Real(r.key(1), 1, NAT));
       r.otherServices =
           Stream.of(81, 82)
-              .map(port ->
-                  new ServiceTable.Service(Rig.key(Protocol.TCP, family.vip, port), "rr", server))
+              .map(port -> SampleServices.of(Rig.key(Protocol.TCP, family.vip, port), "rr", server))
               .toList();
       r.serve(0);
       assertStaleEntryGivesWay(r, connect(r, 81), 82);

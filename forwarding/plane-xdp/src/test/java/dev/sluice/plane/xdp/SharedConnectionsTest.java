@@ -18,6 +18,7 @@ import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.ConnectionStore.InsertResult;
 import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Layout;
@@ -71,7 +72,7 @@ class SharedConnectionsTest {
             Features.of(false, "sip"),
             reals));
     services.add(
-        new ServiceTable.Service(
+        SampleServices.of(
             MARKED,
             "rr",
             List.of(new Real(new RealKey(Rig.ip("10.3.0.11"), 0), 1, ForwardingMethod.NAT))));
@@ -94,7 +95,7 @@ class SharedConnectionsTest {
     for (int i = 11; i < 11 + servers; i++) {
       reals.add(new Real(new RealKey(Rig.ip(net + i), port), 1, method));
     }
-    return new ServiceTable.Service(Rig.key(Protocol.TCP, vip, port), "rr", reals);
+    return SampleServices.of(Rig.key(Protocol.TCP, vip, port), "rr", reals);
   }
 
   /** By client, in turn to the services of all methods and families. */
@@ -464,7 +465,7 @@ class SharedConnectionsTest {
                 ForwardingMethod.DR));
       }
       List<ServiceTable.Service> all = new ArrayList<>(table(3).services());
-      all.set(0, new ServiceTable.Service(web, "rr", many));
+      all.set(0, SampleServices.of(web, "rr", many));
       assertThat(rig.plane.apply(new ServiceTable(all, table(3).rules())).leftOut()).isEmpty();
     }
   }

@@ -3,6 +3,7 @@ package dev.sluice.plane.xdp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.maps.CpuArchitecture;
@@ -27,8 +28,8 @@ class SmallValuesTest {
     rig.apply(
         new ServiceTable(
             List.of(
-                new ServiceTable.Service(Rig.WEB, "wrr", Rig.reals(3, 2, 1)),
-                new ServiceTable.Service(Rig.DNS, "lc", Rig.reals(1, 1)))));
+                SampleServices.of(Rig.WEB, "wrr", Rig.reals(3, 2, 1)),
+                SampleServices.of(Rig.DNS, "lc", Rig.reals(1, 1)))));
     for (int client = 0; client < 50; client++) {
       for (int flags : new int[] {SYN, ACK, ACK, FIN}) {
         story.add(tell(rig.send(hook, Frame.tcp().from(0x0a000000 + client, 1000).flags(flags))));

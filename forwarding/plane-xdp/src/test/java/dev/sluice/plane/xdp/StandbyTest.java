@@ -9,6 +9,7 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.SharedMemory;
@@ -36,7 +37,7 @@ class StandbyTest {
     backup.apply(
         new ServiceTable(
             List.of(
-                new ServiceTable.Service(Rig.WEB, "lc", Rig.reals(1, 1)),
+                SampleServices.of(Rig.WEB, "lc", Rig.reals(1, 1)),
                 new ServiceTable.Service(
                     STICKY,
                     ServiceTable.Scheduling.of("rr"),
@@ -152,8 +153,8 @@ class StandbyTest {
     backup.apply(
         new ServiceTable(
             List.of(
-                new ServiceTable.Service(Rig.WEB, "lc", Rig.reals(1, 1)),
-                new ServiceTable.Service(STICKY, "rr", Rig.reals(1, 1)))));
+                SampleServices.of(Rig.WEB, "lc", Rig.reals(1, 1)),
+                SampleServices.of(STICKY, "rr", Rig.reals(1, 1)))));
     standBy(3000);
     pass(70);
     long read = 0;

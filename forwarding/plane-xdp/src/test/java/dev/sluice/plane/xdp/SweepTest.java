@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.management.ThreadMXBean;
 import dev.sluice.linux.bpf.Jiffies;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import java.lang.management.ManagementFactory;
 import java.util.List;
@@ -137,7 +138,7 @@ class SweepTest {
   @Test
   void manyPersistentClientsKeepTheirServersAndTakeNoHeap() {
     try (Rig rig = open()) {
-      var plain = new ServiceTable.Service(Rig.DNS, "rr", Rig.reals(1, 1, 1));
+      var plain = SampleServices.of(Rig.DNS, "rr", Rig.reals(1, 1, 1));
       rig.apply(
           new ServiceTable(
               List.of(

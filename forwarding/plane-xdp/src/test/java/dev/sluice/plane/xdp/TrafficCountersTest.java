@@ -6,6 +6,7 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.layout.Verdict;
 import java.util.List;
@@ -49,7 +50,7 @@ class TrafficCountersTest {
   void eachServiceHasItsOwnDrops(Hook hook) {
     try (Rig rig = Rig.open()) {
       VirtualServer.Key other = Rig.key(Protocol.TCP, "192.0.2.10", 81);
-      ServiceTable.Service serverless = new ServiceTable.Service(other, "rr", Rig.reals(0));
+      ServiceTable.Service serverless = SampleServices.of(other, "rr", Rig.reals(0));
       ServiceTable.Service web = Rig.table(Rig.WEB, "rr", Rig.reals(1)).services().getFirst();
       rig.apply(new ServiceTable(List.of(web, serverless)));
       for (int client = 0; client < 3; client++) {

@@ -10,6 +10,7 @@ import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.Route;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.List;
@@ -116,7 +117,20 @@ class FirewallAuditTest {
 
         @Override
         public Optional<Route> routeTo(InetAddress address) {
-          return Optional.of(new Route(254, address, 32, null, 3, null, Route.UNICAST, 0, 0));
+          return Optional.of(
+              new Route(
+                  254,
+                  address,
+                  32,
+                  null,
+                  3,
+                  null,
+                  Route.UNICAST,
+                  0,
+                  0,
+                  address instanceof Inet6Address,
+                  0,
+                  0));
         }
       };
 

@@ -48,6 +48,9 @@ final class FakeKernel implements HostNetworkState {
             null,
             ifindex == 1 ? Route.LOCAL : Route.UNICAST,
             0,
+            0,
+            network.contains(":"),
+            0,
             0));
     routes.sort((a, b) -> Integer.compare(b.prefixLength(), a.prefixLength()));
   }

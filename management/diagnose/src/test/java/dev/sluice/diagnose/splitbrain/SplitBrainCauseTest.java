@@ -30,7 +30,8 @@ class SplitBrainCauseTest {
   }
 
   static VrrpSnapshot.Instance instance(VrrpState state, boolean unicast, long heard) {
-    return instance(state, new VrrpSnapshot.Adverts(unicast, 0, heard));
+    return instance(
+        state, new VrrpSnapshot.Adverts(unicast, 0, heard, VrrpSnapshot.Copies.NONE, Map.of()));
   }
 
   private static VrrpSnapshot.Instance instance(VrrpState state, VrrpSnapshot.Adverts adverts) {

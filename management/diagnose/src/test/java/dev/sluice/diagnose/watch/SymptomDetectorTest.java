@@ -37,7 +37,11 @@ class SymptomDetectorTest {
       new ServiceTable(
           List.of(
               new ServiceTable.Service(
-                  SERVICE, "rr", List.of(new ServiceTable.Real(SERVER, 1, ForwardingMethod.DR)))));
+                  SERVICE,
+                  ServiceTable.Scheduling.of("rr"),
+                  ServiceTable.Persistence.NONE,
+                  ServiceTable.Features.NONE,
+                  List.of(new ServiceTable.Real(SERVER, 1, ForwardingMethod.DR)))));
 
   /** ServerProbeScheduler probes so often. */
   private static final int PROBE_SECONDS = 15;

@@ -64,7 +64,7 @@ class NotificationRulesTest {
   }
 
   private static VrrpEvent to(VrrpState state) {
-    return new VrrpEvent.StateChanged("A", VrrpState.INIT, state, "because", 120);
+    return new VrrpEvent.StateChanged("A", VrrpState.INIT, state, "because", 120, false);
   }
 
   @Test
@@ -73,7 +73,7 @@ class NotificationRulesTest {
     assertThat(lines("", to(VrrpState.BACKUP))).containsExactly("INSTANCE \"A\" BACKUP 120");
     assertThat(lines("", to(VrrpState.FAULT))).containsExactly("INSTANCE \"A\" FAULT 120");
     assertThat(lines("", to(VrrpState.INIT))).isEmpty();
-    assertThat(lines("", new VrrpEvent.InstanceStopped("A", VrrpState.MASTER, 96)))
+    assertThat(lines("", new VrrpEvent.InstanceStopped("A", VrrpState.MASTER, 96, false)))
         .containsExactly("INSTANCE \"A\" STOP 96");
     assertThat(
             lines("", new VrrpEvent.GroupStateChanged("G 1", VrrpState.BACKUP, VrrpState.MASTER)))

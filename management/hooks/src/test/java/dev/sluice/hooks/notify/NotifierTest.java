@@ -111,7 +111,7 @@ class NotifierTest {
   }
 
   private static VrrpEvent change(VrrpState from, VrrpState to) {
-    return new VrrpEvent.StateChanged("VI_1", from, to, "test", 100);
+    return new VrrpEvent.StateChanged("VI_1", from, to, "test", 100, false);
   }
 
   private List<String> lines(String name) {
@@ -213,7 +213,7 @@ class NotifierTest {
     happened(reader, change(VrrpState.INIT, VrrpState.BACKUP));
     long before = service("BACKUP");
     reader.accept(new JournalEvent.Stopping("SIGTERM"));
-    happened(reader, new VrrpEvent.InstanceStopped("VI_1", VrrpState.BACKUP, 100));
+    happened(reader, new VrrpEvent.InstanceStopped("VI_1", VrrpState.BACKUP, 100, false));
     long stop = service("STOP");
     reader.endScripts(30_000);
     Eventually.until("the end of what ran before", () -> !runs(before));

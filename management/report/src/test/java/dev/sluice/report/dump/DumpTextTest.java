@@ -219,7 +219,7 @@ class DumpTextTest {
         List.of(),
         VrrpSnapshot.Election.none(),
         new VrrpSnapshot.Lease(10, leads),
-        new VrrpSnapshot.Adverts(false, 0, 0));
+        new VrrpSnapshot.Adverts(false, 0, 0, VrrpSnapshot.Copies.NONE, Map.of()));
   }
 
   private static VrrpSnapshot.Address held(VirtualAddress a, boolean present) {

@@ -27,7 +27,8 @@ class FailoverTrackerTest {
 
   private void add(
       Instant at, VrrpState from, VrrpState to, String cause, Instant now, long nanos) {
-    var source = new JournalEvent.Vrrp(new VrrpEvent.StateChanged("web", from, to, cause, 100));
+    var source =
+        new JournalEvent.Vrrp(new VrrpEvent.StateChanged("web", from, to, cause, 100, false));
     Event event =
         JournalEventConverter.of(++id, at, source, JournalLogFormatter.of(source).getFirst());
     failovers.add(event, now, nanos);

@@ -24,6 +24,7 @@ import dev.sluice.director.override.DrainedDirectorHosts;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.director.testing.Blocks;
+import dev.sluice.director.testing.SamplePeers;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.director.testing.TestPair;
 import dev.sluice.linux.Diagnosis;
@@ -158,7 +159,7 @@ class PeerReportsTest {
     var late =
         new SyncSnapshot.Direction(
             SyncSnapshot.Stage.IN_STEP, "", 0, null, null, true, 0, SyncSnapshot.Gap.NONE);
-    var silent = new SyncSnapshot.Peer(apart.address(), true, apart.inbound(), late, 0, 0, null);
+    var silent = SamplePeers.peer(apart.address(), true, apart.inbound(), late, 0, 0, null);
     var snapshot = new SyncSnapshot(4000, null, List.of(silent), Map.of());
     assertThat(PeerReports.problems(snapshot, List.of(), floating.a.view()))
         .map(Problem::sentence)
@@ -248,14 +249,28 @@ class PeerReportsTest {
 
   @Test
   void theSentencesOfAReleasedPeerAreWarnings() {
-    hearReport(new PeerReport("1", List.of("a", "b", "c", "d"), 4, null, null));
+    hearReport(
+        new PeerReport(
+            "1",
+            List.of("a", "b", "c", "d"),
+            4,
+            List.of(),
+            null,
+            null,
+            null,
+            Map.of(),
+            null,
+            Set.of(),
+            null));
     var life =
         raised(
             ProblemCode.UNCLASSIFIED,
             () -> state().problemGroups().stream().map(ProblemGroup::problem).toList());
     assertThat(life.problem().severity()).isEqualTo(Severity.WARNING);
     assertThat(state().problemGroups()).map(ProblemGroup::line).containsExactly("a", "b", "c", "d");
-    hearReport(new PeerReport("1", List.of(), 0, null, null));
+    hearReport(
+        new PeerReport(
+            "1", List.of(), 0, List.of(), null, null, null, Map.of(), null, Set.of(), null));
     life.assertEnded();
   }
 
@@ -264,7 +279,18 @@ class PeerReportsTest {
     var line =
         new PeerReport.ProblemLine("new_code", "dire", "rack", "7", "", 0, "hot", "cool it", 1);
     hearReport(
-        new PeerReport("9", List.of("hot"), 1, List.of(line), null, null, null, Map.of(), null));
+        new PeerReport(
+            "9",
+            List.of("hot"),
+            1,
+            List.of(line),
+            null,
+            null,
+            null,
+            Map.of(),
+            null,
+            Set.of(),
+            null));
     assertThat(state().problemGroups().getFirst().problem())
         .isEqualTo(
             new Problem(
@@ -282,7 +308,7 @@ class PeerReportsTest {
         new SyncSnapshot.Direction(
             SyncSnapshot.Stage.IN_STEP, "", 0, null, null, lagging, withoutRoom, gap);
     pair.a.hear(
-        new SyncSnapshot.Peer(well.address(), true, well.inbound(), giving, 0, 0, well.summary()));
+        SamplePeers.peer(well.address(), true, well.inbound(), giving, 0, 0, well.summary()));
   }
 
   private void assertBehind(ProblemLifecycle life) {
@@ -311,8 +337,7 @@ class PeerReportsTest {
       var giving =
           new SyncSnapshot.Direction(SyncSnapshot.Stage.IN_STEP, "", 0, null, null, false, 0, gap);
       pair.a.hear(
-          new SyncSnapshot.Peer(
-              well.address(), true, well.inbound(), giving, 0, 0, well.summary()));
+          SamplePeers.peer(well.address(), true, well.inbound(), giving, 0, 0, well.summary()));
 
       assertThat(state().text()).matches("not in sync: it .*(service or server|port clashes).*");
       assertThat(PeerReports.of(snapshot(), pair.a.view()).getFirst().giving().state())

@@ -10,6 +10,7 @@ import dev.sluice.check.CheckResult;
 import dev.sluice.check.CheckSnapshot;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
+import dev.sluice.config.model.check.WeightReport;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -64,7 +65,9 @@ class PoolSnapshotTest {
             0,
             null,
             0,
-            CheckResult.NEVER);
+            CheckResult.NEVER,
+            false,
+            WeightReport.NONE);
     return new CheckSnapshot(last, 0, 0, 0, false, CheckHistory.EMPTY, false);
   }
 

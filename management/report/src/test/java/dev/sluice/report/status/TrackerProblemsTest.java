@@ -51,7 +51,7 @@ class TrackerProblemsTest {
             List.of(trackers),
             VrrpSnapshot.Election.none(),
             new VrrpSnapshot.Lease(0, false),
-            new VrrpSnapshot.Adverts(true, 0, 0)));
+            new VrrpSnapshot.Adverts(true, 0, 0, VrrpSnapshot.Copies.NONE, Map.of())));
   }
 
   private static TrackerReading reading(String word) {

@@ -88,7 +88,7 @@ class TrackerMibTablesTest {
         List.of(tracker),
         VrrpSnapshot.Election.none(),
         new VrrpSnapshot.Lease(0, false),
-        new VrrpSnapshot.Adverts(true, 0, 0));
+        new VrrpSnapshot.Adverts(true, 0, 0, VrrpSnapshot.Copies.NONE, Map.of()));
   }
 
   @Test

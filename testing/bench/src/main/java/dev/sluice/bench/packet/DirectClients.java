@@ -41,7 +41,13 @@ final class DirectClients implements AutoCloseable {
 
   DirectClients(boolean ipv6) {
     ServiceTable.Service plain = Frames.service(ForwardingMethod.DR, ipv6);
-    var service = new ServiceTable.Service(plain.key(), "wlc", plain.reals());
+    var service =
+        new ServiceTable.Service(
+            plain.key(),
+            ServiceTable.Scheduling.of("wlc"),
+            ServiceTable.Persistence.NONE,
+            ServiceTable.Features.NONE,
+            plain.reals());
     plane.apply(
         new ServiceTable(List.of(service.withFeatures(service.features().withRedispatch(true)))));
     plane.setClock(seconds);

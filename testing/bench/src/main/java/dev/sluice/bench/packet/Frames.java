@@ -110,7 +110,12 @@ public final class Frames {
           new Real(key, i, method, 0, 0, Tunnel.ipip(), LOCAL.get(ipv6 ? 1 : 0), Exclusion.NONE));
     }
     var key = new VirtualServer.Key(virtual(method, ipv6), 80, Protocol.TCP);
-    return new ServiceTable.Service(key, "wrr", reals);
+    return new ServiceTable.Service(
+        key,
+        ServiceTable.Scheduling.of("wrr"),
+        ServiceTable.Persistence.NONE,
+        ServiceTable.Features.NONE,
+        reals);
   }
 
   /** A service of IPv4 with this scheduler, and servers of the weights 1 to 4. */
@@ -132,7 +137,12 @@ public final class Frames {
       reals.add(new Real(key, 1 + i % 4, method, 0, 0, Tunnel.ipip(), local, Exclusion.NONE));
     }
     var key = new VirtualServer.Key(virtual(method, false), 80, Protocol.TCP);
-    return new ServiceTable.Service(key, scheduler, reals);
+    return new ServiceTable.Service(
+        key,
+        ServiceTable.Scheduling.of(scheduler),
+        ServiceTable.Persistence.NONE,
+        ServiceTable.Features.NONE,
+        reals);
   }
 
   /** The SYN of this frame's connection, with the options of a Linux client. */
@@ -171,7 +181,12 @@ public final class Frames {
       reals.add(new Real(key, i, method, 0, 0, Tunnel.ipip(), LOCAL.getFirst(), Exclusion.NONE));
     }
     var key = new VirtualServer.Key(virtual(ForwardingMethod.DR, false), MIXED_PORT, Protocol.TCP);
-    return new ServiceTable.Service(key, "wrr", reals);
+    return new ServiceTable.Service(
+        key,
+        ServiceTable.Scheduling.of("wrr"),
+        ServiceTable.Persistence.NONE,
+        ServiceTable.Features.NONE,
+        reals);
   }
 
   /** A request to that service. */

@@ -62,7 +62,11 @@ final class Balancer implements AutoCloseable {
       Real real = new Real(new RealKey(server, port), 1, method);
       services.add(
           new ServiceTable.Service(
-              new VirtualServer.Key(vip, port, protocol), "wrr", List.of(real)));
+              new VirtualServer.Key(vip, port, protocol),
+              ServiceTable.Scheduling.of("wrr"),
+              ServiceTable.Persistence.NONE,
+              ServiceTable.Features.NONE,
+              List.of(real)));
     }
     return new ServiceTable(services);
   }

@@ -501,27 +501,7 @@ public sealed interface Checker {
       int maxReplyLength,
       Advisory advisory,
       Pace pace)
-      implements Checker {
-    /** Creates a check that is not advisory. */
-    public Udp(
-        Connection connection,
-        @Nullable Bytes payload,
-        boolean requireReply,
-        @Nullable Bytes reply,
-        int minReplyLength,
-        int maxReplyLength,
-        Pace pace) {
-      this(
-          connection,
-          payload,
-          requireReply,
-          reply,
-          minReplyLength,
-          maxReplyLength,
-          Advisory.OFF,
-          pace);
-    }
-  }
+      implements Checker {}
 
   /**
    * The {@code advisory} option. Failures of an advisory check count only after it has passed, and

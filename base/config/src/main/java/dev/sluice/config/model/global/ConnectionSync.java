@@ -26,9 +26,4 @@ public record ConnectionSync(
   public ConnectionSync {
     peers = List.copyOf(peers);
   }
-
-  /** Creates settings with {@code share_changes} off. */
-  public ConnectionSync(Path key, List<InetAddress> peers, int port, Duration syncWait) {
-    this(key, peers, port, syncWait, false);
-  }
 }

@@ -44,26 +44,6 @@ public record PoolPolicy(
     this(slowStart, failOpen, passive, sources, tiers, nodes, null);
   }
 
-  /** Creates a policy for a service that does not come from Kubernetes. */
-  public PoolPolicy(
-      Duration slowStart,
-      @Nullable FailOpen failOpen,
-      int passive,
-      List<ServerSource> sources,
-      @Nullable Tiers tiers) {
-    this(slowStart, failOpen, passive, sources, tiers, null);
-  }
-
-  /** Creates a policy without server discovery and without a site. */
-  public PoolPolicy(Duration slowStart, @Nullable FailOpen failOpen, int passive) {
-    this(slowStart, failOpen, passive, List.of(), null);
-  }
-
-  /** Creates a policy without passive checks. */
-  public PoolPolicy(Duration slowStart, @Nullable FailOpen failOpen) {
-    this(slowStart, failOpen, 0);
-  }
-
   /**
    * The {@code fail_open} setting. When too few servers are up, all servers are used, because the
    * checks are more likely to be wrong than all servers to be dead.

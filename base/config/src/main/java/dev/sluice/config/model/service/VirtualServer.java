@@ -38,32 +38,6 @@ public record VirtualServer(
     realServers = List.copyOf(realServers);
   }
 
-  /** Creates a service without a display name. */
-  public VirtualServer(
-      InetAddress address,
-      int port,
-      Protocol protocol,
-      long mark,
-      Scheduling scheduling,
-      Forwarding forwarding,
-      Pool pool,
-      ConnectionLimits limits,
-      ServerNotification notification,
-      List<RealServer> realServers) {
-    this(
-        address,
-        port,
-        protocol,
-        mark,
-        scheduling,
-        forwarding,
-        pool,
-        limits,
-        notification,
-        realServers,
-        null);
-  }
-
   /**
    * The scheduler and the persistence settings, which decide the server that a client gets and for
    * how long.

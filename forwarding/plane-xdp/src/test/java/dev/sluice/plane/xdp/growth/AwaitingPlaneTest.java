@@ -13,6 +13,7 @@ import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.DetachedPlane;
 import dev.sluice.plane.xdp.Lane;
 import dev.sluice.plane.xdp.PlaneLender;
@@ -80,7 +81,7 @@ class AwaitingPlaneTest {
   private static ServiceTable table(ForwardingMethod method) {
     var key = new VirtualServer.Key(InetAddress.ofLiteral("192.0.2.10"), 80, Protocol.TCP);
     var server = new Real(new RealKey(InetAddress.ofLiteral("10.2.0.11"), 80), 1, method);
-    return new ServiceTable(List.of(new ServiceTable.Service(key, "rr", List.of(server))));
+    return new ServiceTable(List.of(SampleServices.of(key, "rr", List.of(server))));
   }
 
   private static boolean dropsUnknown(BpfProgram xdp) {

@@ -9,6 +9,7 @@ import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.options.PlaneSize;
 import java.net.InetAddress;
 import java.util.List;
@@ -68,7 +69,7 @@ class GrowthPolicyTest {
     return new ServiceTable(
         IntStream.range(0, services)
             .mapToObj(i -> new VirtualServer.Key(vip, 1 + i, Protocol.TCP))
-            .map(key -> new ServiceTable.Service(key, scheduler, reals))
+            .map(key -> SampleServices.of(key, scheduler, reals))
             .toList());
   }
 
@@ -93,7 +94,7 @@ class GrowthPolicyTest {
     ServiceTable one =
         new ServiceTable(
             List.of(
-                new ServiceTable.Service(
+                SampleServices.of(
                     key, "rr", List.of(new Real(server, 1, ForwardingMethod.FULLNAT)))));
     assertThat(GrowthPolicy.forTable(FIRST, one, MAX_SIZE))
         .isEqualTo(new PlaneSize(1 << 19, 4095, 16383, 1 << 20, true, false));
@@ -102,7 +103,7 @@ class GrowthPolicyTest {
   @Test
   void theFirstIpv6ServiceGetsCapacityForItsClients() {
     var key = new VirtualServer.Key(InetAddress.ofLiteral("2001:db8::1"), 80, Protocol.TCP);
-    var one = new ServiceTable(List.of(new ServiceTable.Service(key, "rr", List.of())));
+    var one = new ServiceTable(List.of(SampleServices.of(key, "rr", List.of())));
     var spec = new PlaneSpec(List.of(), 1, 0, 16, false, true, List.of(), List.of());
     var roomy = new PlaneSize(1 << 19, 4095, 16383, 1 << 20, false, true);
     assertThat(GrowthPolicy.forTable(FIRST, one, MAX_SIZE)).isEqualTo(roomy);

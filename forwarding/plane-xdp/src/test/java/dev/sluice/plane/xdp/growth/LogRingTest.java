@@ -11,6 +11,7 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.DetachedPlane;
 import dev.sluice.plane.xdp.Lane;
 import dev.sluice.plane.xdp.PlaneLender;
@@ -80,7 +81,7 @@ class LogRingTest {
         new Real(new RealKey(InetAddress.ofLiteral("10.2.0.11"), 53), 1, ForwardingMethod.DR);
     Features logged = Features.of(true, null).withConnectionLog(Path.of("/unused"));
     return new ServiceTable(
-        List.of(new ServiceTable.Service(key, "rr", List.of(server)).withFeatures(logged)));
+        List.of(SampleServices.of(key, "rr", List.of(server)).withFeatures(logged)));
   }
 
   private static void send(DetachedPlane to, int port, int datagrams) {
