@@ -20,15 +20,19 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(LabExtension.class)
 @Tag("rest")
 class DaemonLifeTest {
+  /** Each step begins with the daemon that the step before has left. */
   @Test
-  void forwardingOutlivesAKilledDaemonAndAnotherVersionTakesOver(Lab lab) throws IOException {
-    killAndStart(true, lab);
-  }
+  void trafficOutlivesReloadsAKillAndAnUpgradeAndEndsWithAStop(Lab lab) throws IOException {
+    DirectRouting net = DirectRouting.serving(lab);
+    aBrokenFileChangesNothing(net);
+    aChangedFileTouchesOnlyWhatChanged(net);
 
-  @Test
-  @Tag("long")
-  void forwardingOutlivesAKilledDaemonAndTheNextOneTakesOver(Lab lab) throws IOException {
-    killAndStart(false, lab);
+    net.director.configure(DirectRouting.configuration(DirectRouting.WEIGHTS));
+    net.director.runCommand("reload").orThrow();
+    net.awaitServing();
+    killAndStart(false, net);
+    killAndStart(true, net);
+    sigtermRemovesVipsAndServices(net);
   }
 
   @Test
@@ -61,11 +65,10 @@ class DaemonLifeTest {
   /**
    * @param upgraded the next one is of a version with other tables
    */
-  private static void killAndStart(boolean upgraded, Lab lab) throws IOException {
-    DirectRouting net = DirectRouting.serving(lab);
+  private static void killAndStart(boolean upgraded, DirectRouting net) throws IOException {
     HttpTrafficProbe probe = net.load();
     LongLivedConnection download = LongLivedConnection.open(net.client, DirectRouting.VIP, 80);
-    lab.onClose("the download", download::close);
+    net.lab.onClose("the download", download::close);
     download.awaitMore(Lab.AWAIT_TIMEOUT);
     long start = System.nanoTime();
 
@@ -85,14 +88,13 @@ class DaemonLifeTest {
     assertThat(probe.summary(start).failures()).as("taken over").isEmpty();
     download.awaitMore(Lab.AWAIT_TIMEOUT);
 
-    // The new daemon governs what it adopted: it still takes a dead server out.
     HttpTrafficProbe.Summary shares = probe.summary(start);
     assertThat(shares.perServer()).containsOnlyKeys("web01", "web02", "web03");
+    probe.kill();
+    download.close();
   }
 
-  @Test
-  void aBrokenFileChangesNothing(Lab lab) {
-    DirectRouting net = DirectRouting.serving(lab);
+  private static void aBrokenFileChangesNothing(DirectRouting net) {
     HttpTrafficProbe probe = net.load();
     long start = System.nanoTime();
     LenientJson before = net.director.status();
@@ -113,11 +115,10 @@ class DaemonLifeTest {
     LenientJson after = net.director.status();
     assertThat(after.get("generation").number()).isEqualTo(before.get("generation").number());
     assertUntouched(before, after);
+    probe.kill();
   }
 
-  @Test
-  void aChangedFileTouchesOnlyWhatChanged(Lab lab) {
-    DirectRouting net = DirectRouting.serving(lab);
+  private static void aChangedFileTouchesOnlyWhatChanged(DirectRouting net) {
     HttpTrafficProbe probe = net.load();
     long start = System.nanoTime();
     LenientJson before = net.director.status();
@@ -149,16 +150,14 @@ class DaemonLifeTest {
         Lab.AWAIT_TIMEOUT,
         () -> net.director.realState(DirectRouting.REALS.get(2)).isEmpty(),
         net.director.process()::log);
+    net.director.awaitTable();
     HttpTrafficProbe.Summary two =
         HttpTrafficProbe.runSequentially(net.client, DirectRouting.VIP, 80, 30);
     assertThat(two.failures()).isEmpty();
     assertThat(two.perServer()).isEqualTo(DirectRouting.exactShares(30, 1, 1));
   }
 
-  @Test
-  @Tag("long")
-  void sigtermRemovesVipsAndServices(Lab lab) {
-    DirectRouting net = DirectRouting.serving(lab);
+  private static void sigtermRemovesVipsAndServices(DirectRouting net) {
     assertThat(HttpTrafficProbe.runSequentially(net.client, DirectRouting.VIP, 80, 6).failures())
         .isEmpty();
 

@@ -5,9 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** LVS-DR in front of three real nginx servers. */
@@ -15,19 +21,44 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("xdp")
 @Tag("nginx")
 @ExtendWith(LabExtension.class)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("rest")
 class DirectRoutingTest {
   private static final int BIG_BYTES = 100_000;
 
-  @Test
-  void requestsAreSharedExactlyByWeightAndSeenWithTheClientsOwnAddress(Lab lab) {
+  private final List<LabNginx> servers = new ArrayList<>();
+  private Lab lab;
+  private DirectRouting net;
+
+  @BeforeAll
+  void start(Lab shared) throws IOException {
     Requirements.nginx();
-    var net = DirectRouting.build(lab);
-    List<LabNginx> servers = net.webs.stream().map(web -> LabNginx.web(web, 80)).toList();
+    lab = shared;
+    net = DirectRouting.build(lab);
+    for (LabHost web : net.webs) {
+      Path root = lab.folder(web.name() + "-root");
+      Files.writeString(root.resolve("big"), web.name() + " -\n" + "x".repeat(BIG_BYTES));
+      String site =
+          """
+          server {
+            listen 80 backlog=1024;
+            location / { return 200 "%s $remote_addr\\n"; }
+            location = /big { root %s; }
+          }
+          """
+              .formatted(web.name(), root);
+      servers.add(LabNginx.start(web, "0.0.0.0", 80, site));
+    }
     net.director.configure(
         DirectRouting.configuration(DirectRouting.WEIGHTS) + DirectRouting.EACH_IN_TURN);
     net.startDirector();
+  }
 
+  /** It comes first, because it counts all requests in the servers' logs. */
+  @Test
+  @Order(1)
+  void requestsAreSharedExactlyByWeightAndSeenWithTheClientsOwnAddress() {
     HttpTrafficProbe.Summary all =
         HttpTrafficProbe.runSequentially(net.client, DirectRouting.VIP, 80, 60);
 
@@ -48,17 +79,9 @@ class DirectRoutingTest {
   }
 
   @Test
-  void noReplyBytePassesThroughTheDirector(Lab lab) throws IOException {
-    Requirements.nginx();
+  @Order(2)
+  void noReplyBytePassesThroughTheDirector() {
     Requirements.tool("tcpdump", "tcpdump");
-    var net = DirectRouting.build(lab);
-    for (LabHost web : net.webs) {
-      Path root = lab.folder(web.name() + "-root");
-      Files.writeString(root.resolve("big"), web.name() + " -\n" + "x".repeat(BIG_BYTES));
-      LabNginx.start(
-          web, "0.0.0.0", 80, "server { listen 80; location / { root %s; } }".formatted(root));
-    }
-    net.startDirector();
     LabProcess capture = replyCapture(net);
     DeviceCounters director = net.segment.counters(net.director.host());
     DeviceCounters client = net.segment.counters(net.client);
@@ -83,12 +106,8 @@ class DirectRoutingTest {
   }
 
   @Test
-  @Tag("long")
-  void aServerThatDiesUnderLoadIsTakenOutAndComesBack(Lab lab) {
-    Requirements.nginx();
-    var net = DirectRouting.build(lab);
-    List<LabNginx> servers = net.webs.stream().map(web -> LabNginx.web(web, 80)).toList();
-    net.startDirector();
+  @Order(3)
+  void aServerThatDiesUnderLoadIsTakenOutAndComesBack() {
     HttpTrafficProbe probe = net.load();
 
     servers.get(1).process().kill();
