@@ -37,7 +37,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Tag("xdp")
 @Isolated("a master that has no processor for 0.6 s may no longer be master")
 @ExtendWith(LabExtension.class)
-@Tag("long")
+@Tag("rest")
 class ApplicationsTest {
   private static final String PAIR =
       """

@@ -3,11 +3,14 @@ package dev.sluice.lab;
 import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.scenarios.DirectorPair;
+import dev.sluice.scenarios.DirectorPair.Layout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -16,9 +19,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("netns")
 @Tag("xdp")
 @ExtendWith(LabExtension.class)
+@Order(1)
 @Tag("rest")
 class ApplyAllTest {
-  private static final String VIP = "10.77.1.10";
+  private static final String VIP = "192.0.2.10";
 
   /** With timers that a stalling machine cannot miss. */
   private static String configuration(LabDirector lb1, LabDirector lb2) {
@@ -26,17 +30,17 @@ class ApplyAllTest {
     cluster {
       @lb1 key %s
       @lb2 key %s
-      director lb1 10.77.1.1
-      director lb2 10.77.1.2
+      director lb1 192.0.2.11
+      director lb2 192.0.2.12
     }
     vrrp_instance web {
       virtual_router_id 51
       advert_int 2
       virtual_ipaddress {
-        10.77.1.10/24
+        192.0.2.10/24
       }
     }
-    virtual_server 10.77.1.10 80 {
+    virtual_server 192.0.2.10 80 {
       lb_kind DR
       connect_timeout 15
       include ${_PWD}/servers/*
@@ -48,16 +52,10 @@ class ApplyAllTest {
   @Test
   void aPairIsSetUpAndChangedWithoutLosingARequest(Lab lab) throws IOException {
     Requirements.tool("sshd", "openssh-server");
-    VirtualSwitch lan = lab.segment("lan");
-    LabHost client = lan.join(lab.host("client"), "10.77.1.9/24");
-    LabHost web = lan.join(lab.host("web"), "10.77.1.21/24").address("eth0", "10.77.1.22/24");
-    LabDirector lb1 =
-        LabDirector.sluice(lan.join(lab.host("lb1"), "10.77.1.1/24"), Requirements.launcher(), "")
-            .start();
-    LabDirector lb2 =
-        LabDirector.sluice(lan.join(lab.host("lb2"), "10.77.1.2/24"), Requirements.launcher(), "")
-            .start();
-    LabWebServer.start(web.hideVip(VIP), 80, 0);
+    var pair = new DirectorPair(lab, Requirements.sluice(), Layout.MANUAL);
+    LabDirector lb1 = pair.a.start();
+    LabDirector lb2 = pair.b.start();
+    LabWebServer.start(pair.server("web", "192.0.2.21").address("eth0", "192.0.2.22/24"), 80, 0);
     String ssh = startSshd(lab, lb2);
     Path work = lab.folder("work");
     SyncKey.writeTo(beside(lb1, "key"));
@@ -66,39 +64,39 @@ class ApplyAllTest {
     Path servers = Files.createDirectory(work.resolve("servers"));
     lab.await("both daemons", () -> lb1.status().present() && lb2.status().present());
 
-    Files.writeString(servers.resolve("first"), "real_server 10.77.1.21 80 { }\n");
+    Files.writeString(servers.resolve("first"), "real_server 192.0.2.21 80 { }\n");
     run(lb1, "apply", file, "--all", ssh).orThrow();
     lb1.awaitMaster("web", VIP);
 
     lb2.awaitInSync();
     HttpTrafficProbe probe =
-        HttpTrafficProbe.start(client, new HttpTrafficProbe.Plan(VIP, 80, "/", 50, 30_000, 0));
+        HttpTrafficProbe.start(pair.client, new HttpTrafficProbe.Plan(VIP, 80, "/", 50, 30_000, 0));
     probe.awaitResponses(5, Lab.AWAIT_TIMEOUT);
 
-    Files.writeString(beside(lb1, "servers/first"), "real_server 10.77.1.9 80 { }\n");
+    Files.writeString(beside(lb1, "servers/first"), "real_server 192.0.2.9 80 { }\n");
     ExternalCommand.Result mistyped =
         run(lb1, "apply", lb1.configurationFile().toString(), "--all", ssh);
     assertThat(mistyped.status()).as(mistyped.err()).isEqualTo(3);
-    assertThat(mistyped.err()).has(phrases("lb2: 10.77.1.9:80"));
-    assertThat(lb1.process().log()).doesNotContain("10.77.1.9:80");
-    assertThat(beside(lb1, "servers/first")).content().has(phrases("10.77.1.21"));
-    assertThat(beside(lb1, "servers/.first.rejected")).content().has(phrases("10.77.1.9"));
+    assertThat(mistyped.err()).has(phrases("lb2: 192.0.2.9:80"));
+    assertThat(lb1.process().log()).doesNotContain("192.0.2.9:80");
+    assertThat(beside(lb1, "servers/first")).content().has(phrases("192.0.2.21"));
+    assertThat(beside(lb1, "servers/.first.rejected")).content().has(phrases("192.0.2.9"));
 
-    LabWebServer.start(lan.join(lab.host("bare"), "10.77.1.23/24"), 80, 0);
-    Files.writeString(servers.resolve("second"), "real_server 10.77.1.23 80 { }\n");
+    LabWebServer.start(pair.lan.join(lab.host("bare"), "192.0.2.23/24"), 80, 0);
+    Files.writeString(servers.resolve("second"), "real_server 192.0.2.23 80 { }\n");
     ExternalCommand.Result withoutVip = run(lb1, "apply", file, "--all", ssh);
     assertThat(withoutVip.status()).as(withoutVip.err()).isEqualTo(3);
-    assertThat(withoutVip.err()).contains("lb2: 10.77.1.23 does not accept 10.77.1.10:80/tcp");
+    assertThat(withoutVip.err()).contains("lb2: 192.0.2.23 does not accept 192.0.2.10:80/tcp");
 
     Files.delete(servers.resolve("first"));
     Files.writeString(
         servers.resolve("second"),
-        "real_server 10.77.1.21 80 { }\nreal_server 10.77.1.22 80 { }\n");
+        "real_server 192.0.2.21 80 { }\nreal_server 192.0.2.22 80 { }\n");
     assertThat(run(lb1, "apply", file, "--all", ssh).orThrow()).contains("is active on lb1, lb2");
-    assertThat(beside(lb2, "servers/second")).content().has(phrases("10.77.1.22"));
+    assertThat(beside(lb2, "servers/second")).content().has(phrases("192.0.2.22"));
 
     assertThat(beside(lb2, "servers/first")).doesNotExist();
-    assertThat(lb2.runCommand("status").out()).has(phrases("10.77.1.22:80"));
+    assertThat(lb2.runCommand("status").out()).has(phrases("192.0.2.22:80"));
     Path edits = lab.folder("edits");
     ExternalCommand.Result typo = edit(lb1, edits, "s/22 80 {/& wieght 2/", "servers/second", ssh);
     assertThat(typo.status()).as(typo.err()).isEqualTo(1);
@@ -108,9 +106,27 @@ class ApplyAllTest {
     assertThat(beside(lb2, "servers/second")).content().has(phrases("weight 2"));
     assertThat(Path.of(kept)).doesNotExist();
 
-    lab.await("both trials to end", () -> !lb2.runCommand("status").orThrow().contains("on trial"));
+    awaitEndOfTrials(pair);
+    run(lb1, "rollback", "--all", ssh).orThrow();
+    for (LabDirector director : pair.both()) {
+      assertThat(beside(director, "servers/second"))
+          .hasContent("real_server 192.0.2.21 80 { }\nreal_server 192.0.2.22 80 { }");
+    }
+    awaitEndOfTrials(pair);
+    for (LabDirector director : pair.both()) {
+      assertThat(director.runCommand("diff").status()).as("the files are active").isZero();
+    }
     probe.awaitResponses(5, Lab.AWAIT_TIMEOUT);
     assertThat(probe.summary(Long.MIN_VALUE).failures()).isEmpty();
+  }
+
+  private static void awaitEndOfTrials(DirectorPair pair) {
+    pair.lab.await(
+        "both trials to end",
+        () ->
+            pair.both().stream()
+                .noneMatch(
+                    director -> director.runCommand("status").orThrow().contains("on trial")));
   }
 
   private static ExternalCommand.Result edit(

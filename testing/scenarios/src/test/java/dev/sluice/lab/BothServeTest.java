@@ -23,7 +23,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Tag("nginx")
 @Isolated
 @ExtendWith(LabExtension.class)
-@Tag("long")
+@Tag("rest")
 class BothServeTest {
   private static final String VIP = DemoNetwork.VIP;
   private static final int DOWNLOADS = 20;

@@ -18,8 +18,9 @@ import org.junit.jupiter.api.io.TempDir;
  * that no keyword declares secret; {@link SecretsTest} searches a report for the declared ones.
  */
 @Tag("netns")
+@Tag("xdp")
 @ExtendWith(LabExtension.class)
-@Tag("long")
+@Tag("rest")
 class BugReportTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(45);
 

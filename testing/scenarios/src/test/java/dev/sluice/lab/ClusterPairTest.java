@@ -3,6 +3,9 @@ package dev.sluice.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.linux.NetworkNamespace;
+import dev.sluice.scenarios.DirectorPair;
+import dev.sluice.scenarios.DirectorPair.Layout;
+import dev.sluice.scenarios.DirectorPair.Member;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -14,16 +17,24 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** The README's file, unchanged on both directors: a power cut, the return, and a drain. */
+/** The README's file, unchanged on both directors, behind the manual's firewall rules. */
 @Tag("netns")
 @Tag("xdp")
 @Isolated("a master that has no processor for 0.6 s may no longer be master")
 @ExtendWith(LabExtension.class)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("rest")
 class ClusterPairTest {
   static final String FILE =
@@ -50,21 +61,98 @@ class ClusterPairTest {
   private static final int PATIENT_MILLIS = 30_000;
   private static final int IMPATIENT_MILLIS = 20;
 
-  @Test
-  void clientsSurviveAPowerCutTheReturnAndADrain(Lab lab) throws Exception {
-    assertThat(Requirements.repository().resolve("README.md")).content().contains(FILE);
-    VirtualSwitch lan = lab.segment("lan");
-    LabHost client = lan.join(lab.host("client"), "192.0.2.9/24");
-    for (int n = 1; n <= 2; n++) {
-      HeldConnections.serve(
-          lan.join(lab.host("web" + n), "192.0.2.2" + n + "/24").hideVip(VIP), 80, 1);
-    }
+  /** The second director's host name is not in the file, so it must go by its address. */
+  private static final Layout LAYOUT =
+      new Layout(Layout.MANUAL.a(), new Member("second", "192.0.2.12"), "192.0.2.9", VIP);
+
+  private Lab lab;
+  private DirectorPair pair;
+  private LabHost web2;
+  private LabThreads secondServer;
+
+  @BeforeAll
+  void start(Lab shared) throws IOException {
+    Requirements.tool("nft", "nftables");
+    lab = shared;
     Path launcher = launcherWithKey(lab);
-    LabDirector lb1 =
-        LabDirector.sluice(lan.join(lab.host("lb1"), "192.0.2.11/24"), launcher, FILE);
-    LabDirector lb2 =
-        LabDirector.sluice(lan.join(lab.host("second"), "192.0.2.12/24"), launcher, FILE);
-    awaitPair(lb1.start(), lb2.start());
+    pair = new DirectorPair(lab, new LabDirector.Program.Sluice(launcher), LAYOUT);
+    HeldConnections.serve(pair.server("web1", "192.0.2.21"), 80, 1);
+    web2 = pair.server("web2", "192.0.2.22");
+    secondServer = HeldConnections.serve(web2, 80, 1);
+    denyAllButThePeer(pair.a.host(), LAYOUT.b().address());
+    denyAllButThePeer(pair.b.host(), LAYOUT.a().address());
+    pair.configure(_ -> FILE);
+    pair.start();
+  }
+
+  private void denyAllButThePeer(LabHost director, String peer) throws IOException {
+    String page = Files.readString(Requirements.repository().resolve("docs/how-to/firewall.md"));
+    String rules =
+        """
+        table inet filter {
+          chain input {
+            type filter hook input priority 0; policy drop;
+        %s
+            iifname lo accept
+            ct state established,related accept
+          }
+        }
+        """
+            .formatted(
+                page.split("```text\n", 2)[1].split("```", 2)[0].replace("192.0.2.12", peer));
+    Path file = Files.writeString(lab.folder(director.name()).resolve("nftables.conf"), rules);
+    director.exec("nft", "-f", file.toString());
+  }
+
+  @Test
+  @Order(1)
+  void initWritesTheFile() throws IOException {
+    assertThat(Requirements.repository().resolve("README.md")).content().contains(FILE);
+    Path file = lab.folder("work").resolve("sluice.conf");
+    pair.a
+        .runCommand(
+            "init",
+            file.toString(),
+            "--director=lb1=192.0.2.11",
+            "--director=lb2=192.0.2.12",
+            "--vip=" + VIP,
+            "--port=80",
+            "--server=192.0.2.21",
+            "--server=192.0.2.22")
+        .orThrow();
+    assertThat(
+            Files.readAllLines(file).stream()
+                .filter(line -> !line.isBlank() && !line.strip().startsWith("#"))
+                .collect(Collectors.joining("\n", "", "\n")))
+        .isEqualTo(FILE);
+  }
+
+  @Test
+  @Order(2)
+  void theStatusNamesADeadServerAndTheOtherServerGetsAllClients() {
+    secondServer.kill();
+    try {
+      pair.a.awaitOutput(
+          "status",
+          "warning servers_down",
+          "192.0.2.10:80/tcp: 1 of 2 servers is down (192.0.2.22: connection refused)");
+      pair.a.awaitTable();
+      for (int i = 0; i < 10; i++) {
+        assertThat(failure(pair.client, PATIENT_MILLIS)).isEmpty();
+      }
+    } finally {
+      secondServer = HeldConnections.serve(web2, 80, 1);
+    }
+  }
+
+  @Test
+  @Order(3)
+  void clientsSurviveAPowerCutTheReturnAndADrain() {
+    VirtualSwitch lan = pair.lan;
+    LabHost client = pair.client;
+    LabDirector lb1 = pair.a;
+    LabDirector lb2 = pair.b;
+    awaitPair();
     lab.await(
         "lb1 to know its peer by name",
         () -> lb1.query("status").get("peers").toString().contains("lb2"));
@@ -88,7 +176,7 @@ class ClusterPairTest {
           "lb1 to wait",
           () -> lb1.query("status").toString().contains("none of the directors' addresses"));
       lb1.host().address("eth0", "192.0.2.11/24");
-      awaitPair(lb1, lb2);
+      awaitPair();
 
       lb1.runCommand("drain", "director").orThrow();
       lb2.awaitMaster("web", VIP);
@@ -116,14 +204,9 @@ class ClusterPairTest {
     return Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
   }
 
-  private static void awaitPair(LabDirector master, LabDirector backup) {
-    master.awaitMaster("web", VIP);
-    backup.awaitBackupOf("web", "192.0.2.11");
-    for (LabDirector director : List.of(master, backup)) {
-      director.awaitInSync();
-      director.awaitReal("192.0.2.21", "up");
-      director.awaitReal("192.0.2.22", "up");
-    }
+  private void awaitPair() {
+    pair.awaitReady();
+    pair.b.awaitBackupOf("web", "192.0.2.11");
   }
 
   /** Leaves what a machine has early in its boot: no daemon, no tables and no address. */

@@ -67,6 +67,7 @@ class DashboardTest {
 
   @Test
   @Tag("netns")
+  @Tag("xdp")
   @Tag("rest")
   void aPersonSeesWhatHappens(Lab lab) {
     needsBrowser();
@@ -98,6 +99,7 @@ class DashboardTest {
 
   @Test
   @Tag("netns")
+  @Tag("xdp")
   @Tag("long")
   void aPersonAtTheBackupSeesTheMasterDie(Lab lab) {
     needsBrowser();

@@ -2,6 +2,8 @@ package dev.sluice.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.scenarios.DirectorPair;
+import dev.sluice.scenarios.DirectorPair.Layout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +17,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The files of docs/how-to/gateway.md keep an office's connections when the gateway moves. */
 @Tag("netns")
-@Tag("long")
+@Tag("rest")
 @ExtendWith(LabExtension.class)
 class GatewayRecipeTest {
   private static final String OUTSIDE = "192.0.2.10";
@@ -48,14 +50,14 @@ class GatewayRecipeTest {
   @Test
   void connectionsSurviveAStopOfTheMaster(Lab lab) throws IOException {
     Requirements.tool("conntrackd", "conntrackd");
-    VirtualSwitch outside = lab.segment("out");
+    var pair = new DirectorPair(lab, Requirements.sluice(), Layout.MANUAL);
     VirtualSwitch inside = lab.segment("in");
-    HeldConnections.serve(outside.join(lab.host("server"), SERVER + "/24"), PORT, 1);
+    HeldConnections.serve(pair.lan.join(lab.host("server"), SERVER + "/24"), PORT, 1);
     LabHost desk = inside.join(lab.host("desk"), "198.51.100.50/24");
     desk.ip("route", "add", "default", "via", INSIDE);
-    Gateway first = start(lab, outside, inside, 1);
+    Gateway first = start(pair.a, inside, 1);
     first.awaitMaster();
-    Gateway second = start(lab, outside, inside, 2);
+    Gateway second = start(pair.b, inside, 2);
     second.director.awaitBackupOf("outside", "192.0.2.11");
 
     HeldConnections held = HeldConnections.hold(desk, SERVER, PORT, 1, CONNECTIONS);
@@ -65,9 +67,10 @@ class GatewayRecipeTest {
     assertThat(held.kept()).as(held.log()).isEqualTo(Map.of(PORT, CONNECTIONS));
   }
 
-  private static Gateway start(Lab lab, VirtualSwitch outside, VirtualSwitch inside, int number)
+  private static Gateway start(LabDirector director, VirtualSwitch inside, int number)
       throws IOException {
-    LabHost host = outside.join(lab.host("lb" + number), "192.0.2.1" + number + "/24");
+    LabHost host = director.host();
+    Lab lab = host.lab();
     inside.join(host, "eth1", "198.51.100.1" + number + "/24");
     Path folder = lab.folder(host.name());
     String page =
@@ -86,7 +89,7 @@ class GatewayRecipeTest {
     blocks.get(4).lines().map(line -> line.split("=", 2)).forEach(s -> host.sysctl(s[0], s[1]));
     var _ = host.start("conntrackd", List.of("conntrackd", "-C", conntrackd.toString()));
     lab.await("conntrackd to listen", () -> Files.exists(folder.resolve("conntrackd.ctl")));
-    return new Gateway(
-        LabDirector.sluice(host, Requirements.launcher(), blocks.get(0)).start(), conntrackd);
+    director.configure(blocks.get(0));
+    return new Gateway(director.start(), conntrackd);
   }
 }

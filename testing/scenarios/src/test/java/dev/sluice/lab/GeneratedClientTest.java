@@ -22,6 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * drives the daemon. Java, because its integers overflow where the document is vague.
  */
 @Tag("netns")
+@Tag("xdp")
 @ExtendWith(LabExtension.class)
 @Order(1)
 @Tag("rest")

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A director that is asked by HTTP, as its users do: with curl, from here and from outside. */
 @Tag("netns")
+@Tag("xdp")
 @ExtendWith(LabExtension.class)
 @Tag("rest")
 class HttpTest {

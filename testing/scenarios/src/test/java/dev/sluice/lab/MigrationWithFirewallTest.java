@@ -13,6 +13,7 @@ import dev.sluice.lab.MigratingPair.Director;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -25,7 +26,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("netns")
 @Tag("ipvs")
 @Tag("keepalived")
-@Tag("long")
+@Order(1)
+@Tag("rest")
 @ExtendWith(InKernelWithIpvs.class)
 class MigrationWithFirewallTest {
   private static final List<String> RULES =

@@ -145,7 +145,6 @@ class ProgramPairTest {
 
   /** On a backup, a connection to the VIP would reach the master's HAProxy. */
   @Test
-  @Tag("long")
   void haproxyThatListensOnTheVipAlone(Lab in) throws IOException {
     Requirements.tool("haproxy", "haproxy");
     Requirements.tool("openssl", "openssl");

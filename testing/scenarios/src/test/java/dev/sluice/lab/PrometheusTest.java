@@ -13,6 +13,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A real Prometheus scrapes a director, with the alert rules and the dashboard of the package. */
 @Tag("netns")
+@Tag("xdp")
 @ExtendWith(LabExtension.class)
 @Tag("rest")
 class PrometheusTest {

@@ -1,9 +1,10 @@
 package dev.sluice.lab;
 
-import static dev.sluice.lab.SyncedPair.VIP;
+import static dev.sluice.scenarios.DirectorPair.VIP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.scenarios.ConfigBlocks;
+import dev.sluice.scenarios.DirectorPair;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Tag("xdp")
 @ExtendWith(LabExtension.class)
 @Isolated("connections have to reach the backup within a second")
-@Tag("long")
+@Tag("rest")
 class RollingDeploymentTest {
   private static final List<String> SERVERS = List.of("web1", "web2", "web3");
   private static final long SECOND = 1_000_000_000;
@@ -44,26 +45,22 @@ class RollingDeploymentTest {
     Requirements.nginx();
 
     Files.write(work.resolve("download"), new byte[3_000_000]);
-    VirtualSwitch lan = lab.segment("lan");
-    LabHost client = lan.join(lab.host("client"), "10.98.0.9/24");
+    var pair = new DirectorPair(lab, Requirements.sluice());
     for (String name : SERVERS) {
-      hosts.put(name, lan.join(lab.host(name), address(name) + "/24").hideVip(VIP));
+      hosts.put(name, pair.server(name, address(name)));
       install(name, "old");
     }
-    SyncKey.writeTo(work.resolve("sync.key"));
-    LabDirector a = director(lan, "a", 1);
-    LabDirector b = director(lan, "b", 2);
-    a.awaitMaster("web", VIP);
-    for (LabDirector director : List.of(a, b)) {
-      director.awaitInSync();
-      SERVERS.forEach(server -> director.awaitReal(address(server), "up"));
-    }
+    SyncKey.writeTo(pair.key);
+    pair.configure(priority -> file(priority, pair.key));
+    pair.start();
+    LabDirector a = pair.a;
+    LabDirector b = pair.b;
 
     long began = System.nanoTime();
     long killed;
     long takenOver;
     var load =
-        new HttpLoad(client, VIP)
+        new HttpLoad(pair.client, VIP)
             .add(10, "/", Duration.ofMillis(10), Duration.ofMillis(300))
             .add(6, "/download", Duration.ofMillis(10), Duration.ofSeconds(1));
     try (load) {
@@ -108,7 +105,7 @@ class RollingDeploymentTest {
     return "10.98.0.1" + server.substring(3);
   }
 
-  private LabDirector director(VirtualSwitch lan, String name, int number) {
+  private static String file(int priority, Path key) {
     String servers =
         SERVERS.stream()
             .map(server ->
@@ -116,15 +113,11 @@ class RollingDeploymentTest {
                     .formatted(address(server), server))
             .collect(Collectors.joining());
     // The entries of connections that ended at the killed master hold a drain up for drain_idle.
-    String file =
-        ConfigBlocks.connectionSync(work.resolve("sync.key"), SyncedPair.A, SyncedPair.B)
-                .replace("}", "share_changes\n}")
-            + ConfigBlocks.instance(200 - 50 * number, "0.5", VIP + "/24")
-            + "virtual_server %s 80 {\ndelay_loop 1\nlb_algo rr\nlb_kind DR\nprotocol TCP\ndrain_idle 5\n%s}\n"
-                .formatted(VIP, servers);
-    return LabDirector.of(
-            lan.join(lab.host(name), "10.98.0." + number + "/24"), Requirements.sluice(), file)
-        .start();
+    return ConfigBlocks.connectionSync(key, DirectorPair.A, DirectorPair.B)
+            .replace("}", "share_changes\n}")
+        + ConfigBlocks.instance(priority, "0.5", VIP + "/24")
+        + "virtual_server %s 80 {\ndelay_loop 1\nlb_algo rr\nlb_kind DR\nprotocol TCP\ndrain_idle 5\n%s}\n"
+            .formatted(VIP, servers);
   }
 
   private void install(String server, String release) {

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * daemon for it.
  */
 @Tag("netns")
+@Tag("xdp")
 @ExtendWith(LabExtension.class)
 @Tag("rest")
 class SecretsTest {

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A command does what was written, or nothing; and a name is never more than text. */
 @Tag("netns")
+@Tag("xdp")
 @ExtendWith(LabExtension.class)
 @Tag("rest")
 class StrictCommandsTest {
