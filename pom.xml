@@ -65,6 +65,8 @@
     <skip.timed>false</skip.timed>
     <skip.exclusive>false</skip.exclusive>
     <skipTests>${skip.shared}</skipTests>
+    <!-- The folder of the test reports in each module's target. ./dev it has its own, so that it can continue. -->
+    <sluice.reports>surefire-reports</sluice.reports>
     <!-- -Dsluice.scenarios=skip leaves out the tests of testing/scenarios, which need root. -->
     <sluice.scenarios>run</sluice.scenarios>
     <errorprone.version>2.52.0</errorprone.version>
@@ -350,6 +352,7 @@
           <!-- Tests run on the class path: the module arrows are proved by the compiler and by ArchUnit. -->
           <useModulePath>false</useModulePath>
           <argLine>@{argLine} -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=${jit.level} --enable-native-access=ALL-UNNAMED</argLine>
+          <reportsDirectory>${project.build.directory}/${sluice.reports}</reportsDirectory>
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
             <sluice.root>${maven.multiModuleProjectDirectory}</sluice.root>

@@ -3,6 +3,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -17,6 +19,8 @@ import org.xml.sax.SAXException;
  * Sums up the Surefire reports of a checkout: {@code java TestReport.java CHECKOUT COST FAILURE...}.
  * The cost is printed, and each further word names a failure outside the tests. Exits with 1 if
  * anything failed or no test passed. With {@code CI=true}, an unexpected skip counts as a failure.
+ * {@code SLUICE_REPORTS} names the reports' folder in each module's target. The times of the tests
+ * that passed are written to {@code .build/test-times}.
  */
 final class TestReport {
   private static final String EXPECTED_SKIPS = "testing/expected-skips";
@@ -38,17 +42,20 @@ final class TestReport {
 
   private final List<Outcome> failed = new ArrayList<>();
   private final List<Outcome> skipped = new ArrayList<>();
+  private final Map<String, Double> seconds = new TreeMap<>();
   private int passed;
 
   public static void main(String[] arguments) throws IOException, ParserConfigurationException {
     Path root = Path.of(arguments[0]);
     var report = new TestReport();
-    var reports = root.getFileSystem().getPathMatcher("glob:*/*/target/surefire-reports/TEST-*");
-    try (Stream<Path> files = Files.find(root, 5, (p, _) -> reports.matches(root.relativize(p)))) {
+    String folder = System.getenv().getOrDefault("SLUICE_REPORTS", "surefire-reports");
+    var reports = root.getFileSystem().getPathMatcher("glob:*/*/target/" + folder + "/**TEST-*");
+    try (Stream<Path> files = Files.find(root, 6, (p, _) -> reports.matches(root.relativize(p)))) {
       for (Path file : files.sorted().toList()) {
         report.read(file);
       }
     }
+    report.writeTimes(Files.createDirectories(root.resolve(".build")).resolve("test-times"));
     if ("true".equals(System.getenv("CI"))) {
       List<String> lines = new ArrayList<>(Files.readAllLines(root.resolve(EXPECTED_SKIPS)));
       String ofDistribution = EXPECTED_SKIPS + "-" + osProperty("ID");
@@ -93,7 +100,8 @@ final class TestReport {
   private void count(Element test) {
     // Without the package, and without the name of a nested class.
     String type = test.getAttribute("classname").replaceAll(".*\\.|\\$.*", "");
-    String name = type + "#" + test.getAttribute("name").replaceFirst("[(\\[].*", "");
+    String method = "#" + test.getAttribute("name").replaceFirst("[(\\[].*", "");
+    String name = type + method;
     for (String tag : List.of("failure", "error")) {
       if (test.getElementsByTagName(tag).item(0) instanceof Element problem) {
         failed.add(new Outcome(name, explain(problem, test)));
@@ -106,7 +114,20 @@ final class TestReport {
       skipped.add(new Outcome(name, reason.replaceFirst(".*(Exception|Assumption failed): ", "")));
     } else {
       passed++;
+      String path = test.getAttribute("classname").replaceFirst("\\$.*", "").replace('.', '/');
+      String time = test.getAttribute("time").replace(",", "");
+      seconds.merge(path + method, time.isEmpty() ? 0 : Double.parseDouble(time), Double::sum);
     }
+  }
+
+  /** The slowest test comes first. */
+  private void writeTimes(Path file) throws IOException {
+    Files.write(
+        file,
+        seconds.entrySet().stream()
+            .sorted(Map.Entry.<String, Double>comparingByValue().reversed())
+            .map(test -> String.format(Locale.ROOT, "%.1f %s", test.getValue(), test.getKey()))
+            .toList());
   }
 
   /**

@@ -2,19 +2,21 @@
 # Runs tests for ./dev, in the checkout's top folder. Sourced after checks.sh. Needs $words: those of ./dev.
 : "${root:?}"
 declare -a words
-
-# Each ./dev test rest runs one in so many of the long tests.
-long_shares=12
+. "$root/tools/resume.sh"
 
 # The second tier builds and loads the BPF programs with the oldest tested clang, and with Debian 13's.
 rest_clangs='14 19'
 
-# The first tier fails if it needs more than these. Unlike its time, they do not depend on the machine's speed.
+# A tier fails if it needs more than these. Unlike its time, they do not depend on the machine's speed.
 daemon_limit=26
 program_limit=750
+rest_daemon_limit=330
 
 test_log=$root/.build/test.log
 tally=$root/.build/tally
+
+# The folder of the reports in each module's target.
+reports=surefire-reports
 
 # Fetches the programs that Debian 12 lacks. Fails if one is missing afterwards.
 fetch_test_tools() {
@@ -48,40 +50,13 @@ lock_tests() {
   flock -n 7 || die "tests are already running in this checkout: wait for them, or use another clone"
 }
 
-# Forgets the last run. From here on, daemons and loaded programs are counted (Tally.java).
+# Forgets the last run, unless that was one of ./dev it. From here on, daemons and loaded programs are counted (Tally.java).
 begin_run() {
   rm -rf ./*/*/target/surefire-reports
   rm -f .build/checks.pid
   : >"$test_log"
   : >"$tally"
   export SLUICE_TALLY=$tally
-}
-
-# The tests tagged 'long', as Surefire names them: path/Class, or path/Class#method. One that this misses
-# is not excluded, so it runs every time.
-long_tests() {
-  find ./*/*/src/test/java -name '*Test.java' -exec awk '
-    FNR == 1 { class = FILENAME; sub(".*/src/test/java/", "", class); sub("[.]java$", "", class) }
-    /^@Tag\("long"\)/ { print class }
-    /^  @Tag\("long"\)/ { tagged = 1 }
-    tagged && /^  void / { sub("[(].*", "", $2); print class "#" $2; tagged = 0 }' {} + | LC_ALL=C sort
-}
-
-# choose_long_tests FILE: prints this commit's share of the long tests, and lists the others in FILE.
-# Consecutive commits take consecutive shares.
-choose_long_tests() {
-  local share test i=0 git=(git -c safe.directory='*')
-  case $("${git[@]}" rev-parse --is-shallow-repository 2>/dev/null) in
-    false) share=$("${git[@]}" rev-list --count HEAD) ;;
-    true) share=$((16#$("${git[@]}" rev-parse --short=7 HEAD))) ;;
-    *) share=0 ;;
-  esac
-  share=$((share % long_shares))
-  echo "the long tests of this commit, share $((share + 1)) of $long_shares:"
-  : >"$1"
-  while read -r test; do
-    if ((i++ % long_shares == share)); then echo "  ${test##*/}"; else echo "$test" >>"$1"; fi
-  done < <(long_tests)
 }
 
 # show_tests MODULE...: passes on a line for each of these that Maven begins to test, and for each failed class.
@@ -99,8 +74,8 @@ show_tests() {
 maven_tests() {
   local modules
   read -ra modules <<<"$1"
-  SLUICE_BUILD=whole mvn -B -ntp package -Dunchecked --fail-at-end -Dmaven.test.failure.ignore=true "${@:2}" 2>&1 7<&- |
-    tee -a "$test_log" | show_tests "${modules[@]}"
+  SLUICE_BUILD=whole mvn -B -ntp package -Dunchecked --fail-at-end -Dmaven.test.failure.ignore=true \
+    "-Dsluice.reports=$reports" "${@:2}" 2>&1 7<&- | tee -a "$test_log" | show_tests "${modules[@]}"
   return "${PIPESTATUS[0]}"
 }
 
@@ -136,6 +111,19 @@ run_shared() {
   wait $computing || failures+=("Maven itself, in stage computing: see $test_log")
 }
 
+# The long tests whose source has changed. They run after the others, so that those meet the same load in every run.
+run_changed_long_tests() {
+  local tests reports=$reports/long
+  tests=$(tools/long-tests choose 2>.build/long-tests.log) || failures+=("tools/long-tests choose")
+  cat .build/long-tests.log >&2
+  [ -n "$tests" ] || return 0
+  say "stage long, after $SECONDS s"
+  maven_tests none -Pcompiled "-Dtest=${tests//$'\n'/,}" -Dsurefire.failIfNoSpecifiedTests=false \
+    -DexcludedGroups=none "$@" && return
+  tail -n 40 "$test_log" >&2
+  failures+=("Maven itself, in stage long: see $test_log")
+}
+
 # VLANs, bonds and emulated cards under Debian's kernel, which the machine's own may lack. The guest's
 # clock follows its instructions, so other tests may run beside it.
 run_guest() {
@@ -169,7 +157,8 @@ count() { grep -cx "$1" "$tally" || true; }
 cpu_seconds() { sed 's/.*) //' /proc/$$/stat | awk '{ print int(($14 + $15) / 100) }'; }
 
 report_tests() {
-  run_tool TestReport "$root" \
+  end_resumable_run
+  SLUICE_REPORTS=$reports run_tool TestReport "$root" \
     "$SECONDS s, $(cpu_seconds) CPU seconds, $(count daemon) daemon starts, $(count program) program loads" \
     "${failures[@]}"
 }
@@ -201,9 +190,10 @@ run_first() {
     failures+=("the limit of $daemon_limit daemon starts and $program_limit program loads: tag a test 'rest', or raise it in tools/tests.sh")
 }
 
-# run_rest OPTION...: the tests that the options choose, other compilers, the guest, and the static checks of all files.
+# run_rest OPTION...: the tests that the options choose, other compilers and the guest. It begins the static checks
+# of all files, for which await_checks waits.
 run_rest() {
-  local guest checks
+  local guest
   fetch_test_tools &
   build_tests
   # Scenarios start the archive's runtime, too. Else the first of them would link it while others run.
@@ -211,25 +201,45 @@ run_rest() {
   SLUICE_BUILD=whole as_owner forwarding/plane-xdp/src/main/bpf/build.sh
   await_caches
   wait
-  run_compilers || failures+=("stage compilers: './dev compilers --only load $rest_clangs' repeats it")
+  once compilers run_compilers || failures+=("stage compilers: './dev compilers --only load $rest_clangs' repeats it")
   begin_run
-  run_guest 7<&- &
+  once guest run_guest 7<&- &
   guest=$!
   run_stage timed 2 "$@"
   # Not earlier: two Mavens can spoil each other's downloads.
   trap 'stop_checks; restore_ownership' EXIT
-  check_all 7<&- &
+  once checks check_all 7<&- &
   checks=$!
   run_shared "$@"
   wait $guest || failures+=("stage guest: './dev dist kernel --only quick 13' repeats it")
   run_stage exclusive 1 "$@"
+}
+
+await_checks() {
   say "the end of the static checks, after $SECONDS s"
-  wait $checks || failures+=("the static checks: see $root/.build/checks.log")
+  wait "$checks" || failures+=("the static checks: see $root/.build/checks.log")
+}
+
+# Adds the options for all long tests, all pairs of routers and a new seed, and leaves out the classes that an
+# interrupted run has finished.
+add_options_of_it() {
+  local seed
+  begin_or_continue "${words[@]}"
+  reports=it-reports
+  if [[ ${options[*]} != *-Dsluice.seed=* ]]; then
+    say "property tests add the seed $seed; -Dsluice.seed=$seed repeats it"
+    options+=("-Dsluice.seed=$seed")
+  fi
+  options+=(-DexcludedGroups=none -Dsluice.everyPair=true)
+  finished_classes >"$unfinished/classes"
+  [ -s "$unfinished/classes" ] || return 0
+  say "$(grep -c . "$unfinished/classes") classes have their results already"
+  options+=("-Dsurefire.excludesFile=$unfinished/classes")
 }
 
 # run_suite VERB OPTION...
 run_suite() {
-  local verb=$1
+  local verb=$1 checks
   shift
   case $verb in it | rest) prepare_machine lint rest ;; *) prepare_machine ;; esac
   lock_tests
@@ -239,10 +249,18 @@ run_suite() {
       run_first "$@"
       say "this was the first tier; './dev test rest' runs the second"
       ;;
-    it) run_rest "$@" ;;
+    it)
+      add_options_of_it
+      run_rest "${options[@]}"
+      await_checks
+      ;;
     rest)
-      say "$(choose_long_tests .build/excluded-tests)"
-      run_rest '-Dgroups=rest | long' -DexcludedGroups=none "-Dsurefire.excludesFile=$root/.build/excluded-tests" "$@"
+      run_rest -Dgroups=rest -DexcludedGroups=long "$@"
+      say "the second tier has started $(count daemon) of at most $rest_daemon_limit daemons"
+      (($(count daemon) <= rest_daemon_limit)) ||
+        failures+=("the limit of $rest_daemon_limit daemon starts: let scenarios share their daemons, or raise it in tools/tests.sh")
+      run_changed_long_tests "$@"
+      await_checks
       ;;
   esac
   report_tests
@@ -271,13 +289,12 @@ select_tests() {
   pattern=${selected#src/test/java/} pattern=${pattern%.java}$method
 }
 
-# run_selected NAME OPTION...
+# run_selected NAME
 run_selected() {
   local module selected pattern sources purposes=()
   select_tests "$1"
-  shift
   # A test that is asked for by name runs, even if it is long.
-  [ -z "$pattern" ] || set -- "-Dtest=$pattern" -DexcludedGroups=none "$@"
+  [ -z "$pattern" ] || options=("-Dtest=$pattern" -DexcludedGroups=none "${options[@]}")
   sources=$module/src/test
   [ -z "$pattern" ] || sources=$module/$selected
   ! grep -rqE '@Tag\("(rest|long)"\)' "$sources" || purposes=(lint rest)
@@ -288,6 +305,7 @@ run_selected() {
     provide build
   fi
   lock_tests
+  [ "$verb" != it ] || add_options_of_it
   case ${purposes[*]}:$module in *rest:*/scenarios | *rest:*/plane-xdp) fetch_test_tools || true ;; esac
   # These start ./sluice.
   if [ "$module" = testing/scenarios ] || [ "$module" = testing/bench ]; then
@@ -296,7 +314,7 @@ run_selected() {
   fi
   say "building and testing ${pattern:-$module}, without static checks ..."
   begin_run
-  if ! maven_tests "${module#*/}" -T 2 -pl "$module" -am "-Dselected=$selected" "$@"; then
+  if ! maven_tests "${module#*/}" -T 2 -pl "$module" -am "-Dselected=$selected" "${options[@]}"; then
     show_errors "$test_log"
     die "Maven failed; the whole log is in $test_log"
   fi
@@ -313,7 +331,7 @@ run_tests() {
   case ${#names[@]}:$verb:${names[*]} in
     0:*) run_suite "$verb" "${options[@]}" ;;
     1:test:rest) run_suite rest "${options[@]}" ;;
-    1:*) run_selected "${names[0]}" "${options[@]}" ;;
+    1:*) run_selected "${names[0]}" ;;
     *) die "'dev $verb' takes one module or test class, not '${names[*]}'" ;;
   esac
 }

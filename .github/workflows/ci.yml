@@ -5,13 +5,15 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
   workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
@@ -23,11 +25,11 @@ jobs:
         task: [tests, package]
         runner: [ubuntu-24.04, ubuntu-24.04-arm]
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 120
+    timeout-minutes: ${{ github.event_name == 'schedule' && 240 || 120 }}
     steps:
       - uses: actions/checkout@v5
         with:
-          # The package's version and the choice of long tests depend on the number of commits.
+          # The package's version and the choice of long tests depend on the history.
           fetch-depth: 0
           persist-credentials: false
 
@@ -54,12 +56,18 @@ jobs:
       - name: Install the tools
         run: ./dev setup
 
-      - name: Run both tiers of tests
+      # The tests start slapd, rsyslogd and others with files that their AppArmor profiles forbid.
+      - name: Unload the AppArmor profiles
         if: matrix.task == 'tests'
-        run: |
-          # The tests start slapd, rsyslogd and others with files that their AppArmor profiles forbid.
-          sudo aa-teardown || echo "::warning::Some AppArmor profiles are still loaded."
-          .ci/run
+        run: sudo aa-teardown || echo "::warning::Some AppArmor profiles are still loaded."
+
+      - name: Run both tiers of tests
+        if: matrix.task == 'tests' && github.event_name != 'schedule'
+        run: .ci/run
+
+      - name: Run all tests
+        if: matrix.task == 'tests' && github.event_name == 'schedule'
+        run: ./dev it
 
       - name: Build and install the package, and run its demo
         if: matrix.task == 'package'
@@ -78,4 +86,6 @@ jobs:
             .build/*.log
             .build/demo.json
             .build/dist/*.deb
+            .build/test-times
             */*/target/surefire-reports/
+            */*/target/it-reports/

@@ -60,7 +60,9 @@ class LauncherTest {
             "tools/common.sh",
             "tools/build.sh",
             "tools/checks.sh",
+            "tools/long-tests",
             "tools/packages.sh",
+            "tools/resume.sh",
             "tools/tests.sh",
             "tools/start.sh",
             "tools/train")) {
@@ -125,6 +127,7 @@ class LauncherTest {
             "touch",
             "true",
             "tail",
+            "tr",
             "paste",
             "renice",
             "chrt",
@@ -359,7 +362,9 @@ class LauncherTest {
 
     Files.delete(folder.resolve("maven-calls"));
     assertThat(dev("test", "rest", "--verbose").out()).contains("[INFO]");
-    assertThat(stages()).hasSize(4).allMatch(s -> s.contains("-Dgroups=rest | long "));
+    assertThat(stages())
+        .hasSize(4)
+        .allMatch(s -> s.endsWith("-Dgroups=rest -DexcludedGroups=long"));
     assertThat(mavenCalls()).filteredOn(call -> !call.contains("-Dunchecked")).hasSize(1);
   }
 
@@ -383,6 +388,7 @@ class LauncherTest {
         "bin/mvn",
         "#!/bin/sh\nawk 'BEGIN { while (i++ < 1000) print \"daemon\" }' >>${SLUICE_TALLY:-/dev/null}\n");
     assertThat(dev("test").out()).contains(" 4000 daemon starts, 0 program loads the limit of ");
+    assertThat(dev("test", "rest").out()).containsPattern(" the limit of \\d+ daemon starts: ");
   }
 
   private List<String> stages() throws IOException {
@@ -411,26 +417,61 @@ class LauncherTest {
   }
 
   @Test
-  void consecutiveCommitsRunEachLongTestOnce() throws Exception {
-    String tag = "@Tag(\"long\")\n";
-    write("checkout/app/daemon/src/test/java/a/SlowTest.java", tag + "class SlowTest {}\n");
-    write(
-        "checkout/app/daemon/src/test/java/a/MixedTest.java",
-        "  " + tag + "  void slow() {}\n  void quick() {}\n");
-    Said shares =
-        run(
-            "bash",
-            "-c",
-            """
-            root=$PWD; . tools/tests.sh; git init -q
-            for ((n = 0; n < long_shares; n++)); do
-              git -c user.name=test -c user.email=test@localhost commit -q --allow-empty -m next
-              choose_long_tests excluded
-            done
+  void theSecondTierEndsWithTheLongTestsThatHaveChanged() throws Exception {
+    installEverything();
+    write("checkout/.gitignore", ".build\ntarget\n");
+    write("checkout/testing/long-times", "100000 a/SlowestTest\n");
+    for (String name : List.of("SlowTest", "SlowerTest", "SlowestTest")) {
+      write("checkout/app/daemon/src/test/java/a/" + name + ".java", "@Tag(\"long\")\n");
+    }
+    git("init -q -b main; git add .; git commit -qm one");
+    assertThat(dev("test", "rest").err()).containsPattern("left out .*\n  SlowestTest ");
+    assertThat(stages()).hasSize(5).last().asString().contains("-Dtest=a/SlowTest,a/SlowerTest ");
+  }
+
+  @Test
+  void anInterruptedRunOfEverythingContinuesUnlessTheSourcesHaveChanged() throws Exception {
+    installEverything();
+    write("checkout/.gitignore", ".build\ntarget\n");
+    git("init -q -b main; git add .; git commit -qm one");
+    Path excluded = checkout.resolve(".build/unfinished-run/classes");
+    String seed = interruptedRun().replaceFirst("(?s).*(-Dsluice.seed=\\d+).*", "$1");
+    assertThat(dev("test").status()).as("another run in between").isZero();
+
+    assertThat(interruptedRun()).contains("continuing the interrupted run", seed + " ");
+    assertThat(excluded).hasContent("a/DoneTest.java");
+    assertThat(stages().getLast()).contains("-Dsurefire.excludesFile=" + excluded);
+
+    write("checkout/README.md", "changed");
+    assertThat(interruptedRun()).contains("beginning again");
+    assertThat(excluded).isEmptyFile();
+
+    assertThat(dev("it").err()).contains("continuing", "stage compilers has passed before");
+    assertThat(dev("it").err())
+        .as("after a whole run")
+        .doesNotContain("continuing", "passed before");
+    assertThat(stages().getLast()).doesNotContain("excludesFile");
+  }
+
+  /** Runs ./dev it, and kills it in the last stage, which leaves a whole report and half of one. */
+  private String interruptedRun() throws Exception {
+    String maven = Files.readString(folder.resolve("bin/mvn"));
+    program(
+        "bin/mvn",
+        maven
+            + """
+            case $* in *-Dskip.timed=true*-Dskip.shared=true*-Dskip.computing=true*)
+              mkdir -p app/daemon/target/it-reports && cd app/daemon/target/it-reports
+              echo '<testsuite></testsuite>' >TEST-a.DoneTest.xml
+              echo '<testsuite><testcase' >TEST-a.HalfTest.xml
+              kill -KILL 0
+            esac
             """);
-    assertThat(shares.out().lines().filter(line -> line.startsWith(" ")))
-        .containsExactlyInAnyOrder("  SlowTest", "  MixedTest#slow");
-    assertThat(checkout.resolve("excluded")).hasContent("a/SlowTest\n");
+    Said said = run("setsid", "-w", "env", "JAVA_HOME=" + folder + "/jdk", "./dev", "it");
+    program("bin/mvn", maven);
+    assertThat(said.out()).as("the report").doesNotContain("daemon starts");
+    assertThat(run("flock", ".build/test-lock", "true").status()).isZero();
+    return said.err();
   }
 
   /** A machine with all packages, whose Maven records how it was called. */

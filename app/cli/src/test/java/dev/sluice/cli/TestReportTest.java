@@ -85,6 +85,20 @@ class TestReportTest {
   }
 
   @Test
+  void theTimesOfPassedTestsAreSummedByMethod() throws Exception {
+    report(
+        """
+        <testcase name="quick" classname="a.KernelTest" time="0.5"/>
+        <testcase name="slow(Lab)[1]" classname="a.KernelTest" time="1,000.25"/>
+        <testcase name="slow(Lab)[2]" classname="a.KernelTest" time="2.25"/>
+        <testcase name="fails" classname="a.KernelTest" time="9"><failure/></testcase>
+        """,
+        false);
+    assertThat(checkout.resolve(".build/test-times"))
+        .hasContent("1002.5 a/KernelTest#slow\n0.5 a/KernelTest#quick");
+  }
+
+  @Test
   void aRunWithoutTestsFails() throws Exception {
     assertThat(report("", false)).endsWith("0 passed, 0 failed, 0 skipped\nstatus 1");
   }
