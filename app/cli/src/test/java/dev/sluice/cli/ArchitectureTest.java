@@ -27,6 +27,7 @@ import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.ObjectNames;
+import dev.sluice.linux.Wording;
 import java.io.IOException;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.CodeModel;
@@ -434,6 +435,7 @@ class ArchitectureTest {
                         Addresses.class,
                         Diagnosis.class,
                         ObjectNames.class,
+                        Wording.class,
                         MacAddress.class)));
     noClasses().should().dependOnClassesThat(machine).check(classesOf("director"));
     noClasses()

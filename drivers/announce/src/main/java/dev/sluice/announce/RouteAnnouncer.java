@@ -6,6 +6,7 @@ import dev.sluice.config.model.address.Announce;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ExceptionMessages;
 import dev.sluice.linux.StopRetry;
+import dev.sluice.linux.Wording;
 import dev.sluice.linux.thread.StallMonitor;
 import dev.sluice.linux.thread.ThreadSupervisor;
 import java.net.InetAddress;
@@ -160,7 +161,7 @@ public final class RouteAnnouncer implements AutoCloseable {
       LOG.log(
           System.Logger.Level.WARNING,
           Addresses.text(restored.getFirst())
-              + (restored.size() == 1 ? "" : " and " + (restored.size() - 1) + " more")
+              + Wording.andMore(restored.size() - 1)
               + ": announced again; routers had lost the route, as another program removed the"
               + " address or took its device down, or the daemon stalled for longer than"
               + " vip_lease; remedy: have network managers leave the devices sluice-* alone");

@@ -2,9 +2,9 @@ package dev.sluice.lvs;
 
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Diagnosis;
+import dev.sluice.linux.Wording;
 import java.util.List;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,14 +53,11 @@ public record PlaneWarning(Kind kind, String key, Diagnosis diagnosis, List<Entr
       return diagnosis;
     }
     String listed =
-        entries.stream()
-            .limit(MAX_LISTED_ENTRIES)
-            .map(e -> label.apply(e.service) + (e.server == null ? "" : " -> " + e.server))
-            .collect(Collectors.joining(", "));
-    int more = entries.size() - MAX_LISTED_ENTRIES;
-    return new Diagnosis(
-        diagnosis.fact() + ": " + listed + (more > 0 ? " and " + more + " more" : ""),
-        diagnosis.remedy());
+        Wording.abbreviate(
+            entries,
+            MAX_LISTED_ENTRIES,
+            e -> label.apply(e.service) + (e.server == null ? "" : " -> " + e.server));
+    return new Diagnosis(diagnosis.fact() + ": " + listed, diagnosis.remedy());
   }
 
   @Override

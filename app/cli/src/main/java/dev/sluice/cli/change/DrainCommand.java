@@ -14,6 +14,7 @@ import dev.sluice.cli.command.InterruptionNotice;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.cli.handover.DirectorDrainCall;
 import dev.sluice.cli.handover.RestartDrainCall;
+import dev.sluice.linux.Wording;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -204,7 +205,7 @@ public final class DrainCommand implements Subcommand {
   }
 
   private static String formatRemaining(long left) {
-    return left == 1 ? "1 connection is left" : left + " connections are left";
+    return Wording.count(left, "connection is left", "connections are left");
   }
 
   /** Returns the number of active connections of the drained servers. */

@@ -4,6 +4,7 @@ import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.Wording;
 import dev.sluice.linux.netlink.TcpSocketDiag;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -157,7 +158,7 @@ final class LocalConnectionCounter {
     if (open > 0) {
       long left = areAllSocketsVisible() ? open : Math.max(open, answer.connections());
       reasons.addFirst(
-          (left == 1 ? "1 connection is" : left + " connections are") + ServerWaitAnswer.LEFT);
+          Wording.count(left, "connection is", "connections are") + ServerWaitAnswer.LEFT);
       return new ServerWaitAnswer(
           /* done= */ false, /* futile= */ false, left, 0, reasons, List.of());
     }

@@ -11,6 +11,7 @@ import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.daemon.process.DaemonSignal;
+import dev.sluice.linux.Wording;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -151,22 +152,17 @@ public final class ReloadCommand implements Subcommand {
         + " of "
         + answer.configFile()
         + " is active: "
-        + (list ? count(changes.size()) : ReloadAnswer.summarize(changes))
+        + (list ? Wording.count(changes.size(), "change") : ReloadAnswer.summarize(changes))
         + (complaints == 0
             ? ""
             : "; "
-                + complaints
-                + (complaints == 1 ? " complaint" : " complaints")
-                + (errors == 0 ? "" : " (" + errors + (errors == 1 ? " error)" : " errors)"))
+                + Wording.count(complaints, "complaint")
+                + (errors == 0 ? "" : " (" + Wording.count(errors, "error") + ")")
                 + ", see 'sluice check "
                 + answer.configFile()
                 + "'")
         + (list ? lines(changes, changes.size()) : "")
         + faults(answer.fileFaults(), all ? Integer.MAX_VALUE : MAX_FAULTS_SHOWN);
-  }
-
-  private static String count(int changes) {
-    return changes == 1 ? "1 change" : changes + " changes";
   }
 
   private static String lines(List<String> all, int maxLines) {

@@ -12,6 +12,7 @@ import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.diagnose.otherdaemons.ConflictingDaemonFinder;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Wording;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.lvs.PersistentFixCommands;
 import java.net.InetAddress;
@@ -70,8 +71,7 @@ final class HostConfigurationCheck {
     others.stream().limit(MAX_DIAGNOSTICS_SHOWN).forEach(d -> addDiagnostic("file", d));
     int more = others.size() - MAX_DIAGNOSTICS_SHOWN;
     if (more > 0) {
-      String what = more == 1 ? " more complaint" : " more complaints";
-      findings.add(DoctorFinding.warn("file", more + what, check));
+      findings.add(DoctorFinding.warn("file", Wording.count(more, "more complaint"), check));
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.sluice.cli.evidence;
 
+import dev.sluice.linux.Wording;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,6 @@ record ReportPart(String title, List<String> lines, @Nullable String failure) {
   String summary() {
     return failure != null
         ? "missing   " + title + ": " + failure
-        : "included  " + title + " (" + lines.size() + (lines.size() == 1 ? " line)" : " lines)");
+        : "included  " + title + " (" + Wording.count(lines.size(), "line") + ")";
   }
 }

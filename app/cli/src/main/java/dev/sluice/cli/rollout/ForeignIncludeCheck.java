@@ -3,9 +3,9 @@ package dev.sluice.cli.rollout;
 import dev.sluice.api.rollout.LastRollout;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.SideEffects;
+import dev.sluice.linux.Wording;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -40,13 +40,7 @@ final class ForeignIncludeCheck {
 
   static String refusal(RunningFiles director, List<String> names) {
     return "an include also matches "
-        + names.stream()
-            .limit(MAX_FILES_SHOWN)
-            .map(director::path)
-            .collect(Collectors.joining(", "))
-        + (names.size() > MAX_FILES_SHOWN
-            ? " and " + (names.size() - MAX_FILES_SHOWN) + " more"
-            : "")
+        + Wording.abbreviate(names, MAX_FILES_SHOWN, director::path)
         + " there, which sluice has not installed and will neither remove nor overwrite; narrow the pattern, or move"
         + " what is obsolete away yourself";
   }

@@ -4,6 +4,7 @@ import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.RolloutAnswer;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.SideEffects;
+import dev.sluice.linux.Wording;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -59,7 +60,7 @@ final class RolloutChangeFormatter {
     long total = broken.stream().mapToLong(SideEffects.Broken::connections).sum();
     if (total > 0) {
       remarks.add(
-          connections(total)
+          Wording.count(total, "connection")
               + " would break; to let them end first, use 'sluice drain server ADDRESS'");
     }
     return new RolloutAnswer.Director(director.name(), changes, remarks, total);
@@ -70,11 +71,7 @@ final class RolloutChangeFormatter {
         + " in "
         + broken.service()
         + " has "
-        + connections(broken.connections());
-  }
-
-  private static String connections(long number) {
-    return number + (number == 1 ? " connection" : " connections");
+        + Wording.count(broken.connections(), "connection");
   }
 
   /**

@@ -2,6 +2,7 @@ package dev.sluice.cli.status;
 
 import dev.sluice.api.status.KubernetesReport;
 import dev.sluice.cli.text.HumanUnits;
+import dev.sluice.linux.Wording;
 import java.time.Instant;
 
 /**
@@ -17,8 +18,7 @@ final class KubernetesStatusFormatter {
         .append(report.connected() ? "connected for " : "not connected for ")
         .append(HumanUnits.since(report.since(), now))
         .append("; ")
-        .append(report.services())
-        .append(report.services() == 1 ? " Service" : " Services")
+        .append(Wording.count(report.services(), "Service"))
         .append(report.pending() == 0 ? "" : ", " + report.pending() + " pending")
         .append(report.allocates() ? "; this director allocates addresses\n" : "\n");
     for (KubernetesReport.Pool pool : report.pools()) {

@@ -7,6 +7,7 @@ import dev.sluice.api.status.SyncState;
 import dev.sluice.cli.text.ProblemEntry;
 import dev.sluice.cli.text.RemedyDeduplicator;
 import dev.sluice.cli.text.TextTable;
+import dev.sluice.linux.Wording;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
@@ -81,8 +82,7 @@ public final class PeerStatusFormatter {
   private static String services(PeerState state, boolean hasServices) {
     return switch (state.services()) {
       case SAME -> !hasServices ? "" : state.site() == null ? "same services" : "no drift";
-      case DIFFERENT ->
-          state.drifted() == 1 ? "1 service differs" : state.drifted() + " services differ";
+      case DIFFERENT -> Wording.count(state.drifted(), "service differs", "services differ");
       default -> state.sync() == SyncState.IN_SYNC ? "services not compared" : "";
     };
   }

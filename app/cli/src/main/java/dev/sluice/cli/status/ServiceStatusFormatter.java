@@ -25,6 +25,7 @@ import dev.sluice.cli.text.TextTable;
 import dev.sluice.config.model.check.WeightReport;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ObjectNames;
+import dev.sluice.linux.Wording;
 import java.io.PrintStream;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -292,9 +293,7 @@ public final class ServiceStatusFormatter {
     List<String> seen = s.localAddresses();
     return seen == null
         ? ""
-        : "  servers see "
-            + seen.getFirst()
-            + (seen.size() == 1 ? "" : " and " + (seen.size() - 1) + " more");
+        : "  servers see " + seen.getFirst() + Wording.andMore(seen.size() - 1);
   }
 
   /**

@@ -3,6 +3,7 @@ package dev.sluice.cli.status;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.api.status.SiteRole;
 import dev.sluice.cli.text.TextTable;
+import dev.sluice.linux.Wording;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -47,7 +48,7 @@ final class SiteStatusFormatter {
     }
     return all == 0
         ? "no servers"
-        : site.serversUp() + " of " + all + (all == 1 ? " server up" : " servers up");
+        : site.serversUp() + " of " + Wording.count(all, "server") + " up";
   }
 
   private static String remarks(SiteReport.Line site) {

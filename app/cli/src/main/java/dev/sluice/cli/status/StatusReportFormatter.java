@@ -11,6 +11,7 @@ import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.text.ProblemAndSymptomFormatter;
 import dev.sluice.cli.text.RemedyDeduplicator;
 import dev.sluice.cli.text.TextTable;
+import dev.sluice.linux.Wording;
 import dev.sluice.lvs.DataPlane.Attachment;
 import java.io.PrintStream;
 import java.text.DecimalFormat;
@@ -180,7 +181,7 @@ public final class StatusReportFormatter {
     for (SourceReport s : report.sources()) {
       table.row(
           s.source(),
-          s.servers() == 1 ? "1 server" : s.servers() + " servers",
+          Wording.count(s.servers(), "server"),
           s.answeredAt() == null
               ? "no valid answer since startup"
               : "last valid answer " + HumanUnits.since(s.answeredAt(), now) + " ago");
@@ -220,7 +221,7 @@ public final class StatusReportFormatter {
     long attached = plane.interfaces().stream().filter(i -> i.hook() != null).count();
     return attached == 0
         ? "not attached (mode " + plane.mode() + ")"
-        : "attached to " + attached + (attached == 1 ? " interface" : " interfaces");
+        : "attached to " + Wording.count(attached, "interface");
   }
 
   private String plane() {
@@ -269,7 +270,7 @@ public final class StatusReportFormatter {
   }
 
   private static String failed(long times) {
-    return times == 0 ? "" : "failed " + times + (times == 1 ? " time" : " times");
+    return times == 0 ? "" : "failed " + Wording.count(times, "time");
   }
 
   /** Formats the counters that are not zero, sorted by name. */

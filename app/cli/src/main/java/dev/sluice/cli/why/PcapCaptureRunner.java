@@ -8,6 +8,7 @@ import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.Wording;
 import dev.sluice.linux.process.TerminalWindowSize;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -116,8 +117,7 @@ final class PcapCaptureRunner {
     }
     context
         .terminal()
-        .printError(
-            written + (written == 1 ? " packet" : " packets") + " captured, " + missed + " missed");
+        .printError(Wording.count(written, "packet") + " captured, " + missed + " missed");
   }
 
   private CaptureAnswer fetchFrames(int after) {

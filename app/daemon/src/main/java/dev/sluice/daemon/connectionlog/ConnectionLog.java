@@ -7,6 +7,7 @@ import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.api.request.Request;
 import dev.sluice.linux.Diagnosis;
+import dev.sluice.linux.Wording;
 import dev.sluice.linux.thread.ThreadSupervisor;
 import dev.sluice.lvs.InspectablePlane;
 import dev.sluice.lvs.LoggedConnection;
@@ -127,7 +128,7 @@ public final class ConnectionLog {
               Subject.of(Subject.Kind.SETTING, "connection_log"),
               new Diagnosis(
                   "the connection log has lost "
-                      + LostLogLineCounter.text(lost)
+                      + Wording.count(lost, "line")
                       + ": connections came faster than they were written",
                   "use syn_proxy or max_new_connections against a flood, or a faster disk")));
     }

@@ -10,6 +10,7 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.Wording;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -150,7 +151,7 @@ final class ConnectionLogFile {
     if (!unusable && lost == 0) {
       return null;
     }
-    String fact = lost == 0 ? "cannot be opened" : "has lost " + LostLogLineCounter.text(lost);
+    String fact = lost == 0 ? "cannot be opened" : "has lost " + Wording.count(lost, "line");
     return ProblemCode.CONNECTION_LOG_INCOMPLETE.of(
         Subject.of(Subject.Kind.FILE, path.toString()),
         "connection_log "

@@ -22,8 +22,4 @@ final class LostLogLineCounter {
   synchronized long lines(long nowNanos) {
     return nowNanos - lastLossNanos < RETENTION_NANOS ? lines : 0;
   }
-
-  static String text(long lines) {
-    return lines == 1 ? "1 line" : lines + " lines";
-  }
 }

@@ -8,6 +8,7 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.address.StaticObjects;
 import dev.sluice.config.pem.SslFileProblem;
 import dev.sluice.linux.Diagnosis;
+import dev.sluice.linux.Wording;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -93,7 +94,7 @@ public final class BrokenConfigReloadGuard {
     }
 
     private static String formatCount(int n, String noun) {
-      return n == 0 ? "" : n + " " + noun + (n == 1 ? "" : "s");
+      return n == 0 ? "" : Wording.count(n, noun);
     }
   }
 
@@ -223,8 +224,7 @@ public final class BrokenConfigReloadGuard {
   }
 
   private static String describeRemoved(List<String> lost) {
-    int more = lost.size() - 1;
-    return lost.getFirst() + (more == 0 ? "" : " and " + more + " more") + " would be gone";
+    return Wording.abbreviate(lost, 1) + " would be gone";
   }
 
   private static String remedy(@Nullable Diagnostic diagnostic, String subcommand) {

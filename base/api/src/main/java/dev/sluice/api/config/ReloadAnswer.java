@@ -1,6 +1,7 @@
 package dev.sluice.api.config;
 
 import dev.sluice.api.ChangeAnswer;
+import dev.sluice.linux.Wording;
 import io.avaje.jsonb.Json;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -43,9 +44,7 @@ public record ReloadAnswer(
     if (changes.isEmpty()) {
       return "nothing changed";
     }
-    int more = changes.size() - CHANGES_SHOWN;
-    return String.join(", ", changes.subList(0, Math.min(CHANGES_SHOWN, changes.size())))
-        + (more > 0 ? " and " + more + " more" : "");
+    return Wording.abbreviate(changes, CHANGES_SHOWN);
   }
 
   @Override

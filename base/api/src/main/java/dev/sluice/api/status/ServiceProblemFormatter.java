@@ -5,6 +5,7 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Wording;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -169,7 +170,7 @@ public final class ServiceProblemFormatter {
     if (hasTooManyServers(s)) {
       List<String> passing = passingServers(s);
       return "%d servers pass their checks (%s), but expected_servers is %d"
-          .formatted(passing.size(), joinNames(passing), s.expectedServers());
+          .formatted(passing.size(), Wording.abbreviate(passing, MAX_LISTED), s.expectedServers());
     }
     if (s.expectedServers() != null && s.state() == ServiceCondition.UP) {
       return fallback(s).orElse("");
@@ -209,7 +210,9 @@ public final class ServiceProblemFormatter {
             .map(ServiceProblemFormatter::name)
             .toList();
     if (!lastResorts.isEmpty()) {
-      parts.add("all clients go to the last resort, the drained " + joinNames(lastResorts));
+      parts.add(
+          "all clients go to the last resort, the drained "
+              + Wording.abbreviate(lastResorts, MAX_LISTED));
     }
     fallback(s).ifPresent(parts::add);
     return String.join("; ", parts);
@@ -257,21 +260,15 @@ public final class ServiceProblemFormatter {
     String whys =
         down.entrySet().stream()
             .limit(MAX_LISTED)
-            .map(e -> joinNames(e.getValue()) + (e.getKey().isEmpty() ? "" : ": " + e.getKey()))
+            .map(e ->
+                Wording.abbreviate(e.getValue(), MAX_LISTED)
+                    + (e.getKey().isEmpty() ? "" : ": " + e.getKey()))
             .collect(Collectors.joining("; "));
     return all
         + " of "
-        + servers
-        + (servers == 1 ? " server" : " servers")
+        + Wording.count(servers, "server")
         + (all == 1 ? " is down (" : " are down (")
         + whys
         + (down.size() > MAX_LISTED ? "; …)" : ")");
-  }
-
-  private static String joinNames(List<String> servers) {
-    int more = servers.size() - MAX_LISTED;
-    return more <= 0
-        ? String.join(", ", servers)
-        : String.join(", ", servers.subList(0, MAX_LISTED)) + " and " + more + " more";
   }
 }

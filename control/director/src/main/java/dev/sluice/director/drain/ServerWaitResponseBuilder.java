@@ -3,6 +3,7 @@ package dev.sluice.director.drain;
 import dev.sluice.api.Failure;
 import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.director.plan.ServiceNameLookup;
+import dev.sluice.linux.Wording;
 import dev.sluice.sync.DrainedServerUsage.Admission;
 import dev.sluice.sync.DrainedServerUsage.Row;
 import dev.sluice.sync.DrainedServerUsage.ServerId;
@@ -76,7 +77,7 @@ final class ServerWaitResponseBuilder {
     long idle = servers.stream().mapToLong(s -> s.count.idle()).sum();
     if (remaining > 0) {
       waitingFor.add(
-          (remaining == 1 ? "1 connection is" : remaining + " connections are")
+          Wording.count(remaining, "connection is", "connections are")
               + ServerWaitAnswer.LEFT
               + (endedByDeadline > 0 ? " at the deadline" : ""));
     }
@@ -110,8 +111,7 @@ final class ServerWaitResponseBuilder {
   }
 
   static String idleConnectionsNote(long idle) {
-    return idle
-        + (idle == 1 ? " connection is" : " connections are")
+    return Wording.count(idle, "connection is", "connections are")
         + " not counted: idle for longer than drain_idle, or closed without this director seeing it";
   }
 

@@ -12,6 +12,7 @@ import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.port.ClockReading;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.readiness.OperatorDrains;
+import dev.sluice.linux.Wording;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DrainStatus;
@@ -243,9 +244,7 @@ public final class SiteDrainMonitor {
             entry.getKey()
                 + (connections == 0
                     ? " has not been without clients for 3 s yet"
-                    : " still has "
-                        + connections
-                        + (connections == 1 ? " connection" : " connections")));
+                    : " still has " + Wording.count(connections, "connection")));
       } else {
         idle += connections;
       }

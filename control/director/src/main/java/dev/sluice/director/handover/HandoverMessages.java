@@ -1,5 +1,6 @@
 package dev.sluice.director.handover;
 
+import dev.sluice.linux.Wording;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -22,11 +23,7 @@ final class HandoverMessages {
 
   /** Lists the first few items and counts the others, as in "a, b, c and 2 more". */
   static String abbreviate(List<String> items, String separator) {
-    return items.size() <= MAX_LISTED_ITEMS
-        ? String.join(separator, items)
-        : String.join(separator, items.subList(0, MAX_LISTED_ITEMS))
-            + " and "
-            + (items.size() - MAX_LISTED_ITEMS)
-            + " more";
+    return String.join(separator, items.stream().limit(MAX_LISTED_ITEMS).toList())
+        + Wording.andMore(items.size() - MAX_LISTED_ITEMS);
   }
 }

@@ -1,5 +1,6 @@
 package dev.sluice.director.plan;
 
+import dev.sluice.linux.Wording;
 import dev.sluice.lvs.DataPlane.LeftOut;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.util.ArrayList;
@@ -56,15 +57,8 @@ public record CapacityShortage(
             .computeIfAbsent(reason, _ -> new ArrayList<>())
             .add(labels.getOrDefault(name, name)));
     List<String> lines = new ArrayList<>();
-    byReason.forEach((reason, names) -> {
-      int omitted = names.size() - MAX_NAMED_ENTRIES;
-      lines.add(
-          "no room for "
-              + String.join(", ", omitted > 0 ? names.subList(0, MAX_NAMED_ENTRIES) : names)
-              + (omitted > 0 ? " and " + omitted + " more" : "")
-              + ": "
-              + reason);
-    });
+    byReason.forEach((reason, names) ->
+        lines.add("no room for " + Wording.abbreviate(names, MAX_NAMED_ENTRIES) + ": " + reason));
     return List.copyOf(lines);
   }
 }

@@ -7,12 +7,12 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.ProblemFixTexts;
 import dev.sluice.director.plan.ServiceNameLookup;
 import dev.sluice.director.plane.PlaneState;
+import dev.sluice.linux.Wording;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 
 /**
  * Evaluates three conditions for serving a VIP: the data plane is attached, it has loaded the VIP's
@@ -215,7 +215,6 @@ public final class VipReadinessConditions {
   }
 
   private static <T> String joinFirstFew(List<T> all, Function<T, String> label) {
-    return all.stream().limit(3).map(label).collect(Collectors.joining(", "))
-        + (all.size() <= 3 ? "" : " and " + (all.size() - 3) + " more");
+    return Wording.abbreviate(all, 3, label);
   }
 }

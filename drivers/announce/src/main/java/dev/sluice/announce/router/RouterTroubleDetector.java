@@ -6,6 +6,7 @@ import dev.sluice.config.model.address.Announce;
 import dev.sluice.config.model.address.Announce.RoutingDaemon;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
+import dev.sluice.linux.Wording;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.SocketTimeoutException;
@@ -113,7 +114,6 @@ final class RouterTroubleDetector {
     }
     List<String> refused = unexported(sessions, announced);
     if (!refused.isEmpty()) {
-      int more = refused.size() - MAX_LISTED_ADDRESSES;
       troubles.put(
           "export",
           new Trouble(
@@ -121,8 +121,7 @@ final class RouterTroubleDetector {
               "",
               daemon
                   + " exports "
-                  + String.join(", ", more > 0 ? refused.subList(0, MAX_LISTED_ADDRESSES) : refused)
-                  + (more > 0 ? " and " + more + " more" : "")
+                  + Wording.abbreviate(refused, MAX_LISTED_ADDRESSES)
                   + " to no router",
               "add the configuration that "
                   + print

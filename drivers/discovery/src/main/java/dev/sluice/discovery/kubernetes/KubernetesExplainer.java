@@ -3,9 +3,9 @@ package dev.sluice.discovery.kubernetes;
 import dev.sluice.config.model.service.Kubernetes.Method;
 import dev.sluice.discovery.kubernetes.EndpointSlice.Endpoint;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Wording;
 import java.net.InetAddress;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -58,8 +58,8 @@ public record KubernetesExplainer(KubernetesPlan plan) {
       plan.backends(allocation, family).stream()
           .filter(backend -> !backend.note().isEmpty())
           .forEach(b -> byNote.computeIfAbsent(b.note(), _ -> new ArrayList<>()).add(b.name()));
-      byNote.forEach(
-          (note, names) -> lines.add(kind(allocation) + joinLimited(names) + ": " + note));
+      byNote.forEach((note, names) ->
+          lines.add(kind(allocation) + Wording.abbreviate(names, MAX_NAMES) + ": " + note));
     }
     return lines.stream().distinct().toList();
   }
@@ -108,7 +108,7 @@ public record KubernetesExplainer(KubernetesPlan plan) {
     }
     return services.entrySet().stream()
         .limit(MAX_LINES)
-        .map(e -> "in " + joinLimited(e.getValue()) + ", " + e.getKey())
+        .map(e -> "in " + Wording.abbreviate(e.getValue(), MAX_NAMES) + ", " + e.getKey())
         .toList();
   }
 
@@ -147,15 +147,5 @@ public record KubernetesExplainer(KubernetesPlan plan) {
 
   private static String kind(ServiceAddressAllocation allocation) {
     return allocation.options().method() == Method.PODS ? "pod " : "node ";
-  }
-
-  private static String joinLimited(Collection<String> names) {
-    return joinLimited(names, MAX_NAMES);
-  }
-
-  static String joinLimited(Collection<String> names, int max) {
-    int more = names.size() - max;
-    return names.stream().limit(max).collect(Collectors.joining(", "))
-        + (more > 0 ? " and " + more + " more" : "");
   }
 }

@@ -2,6 +2,7 @@ package dev.sluice.discovery.kubernetes;
 
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Wording;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -179,7 +180,7 @@ public final class KubernetesPlan {
             "not served with this file, because "
                 + e.getKey()
                 + ": Service "
-                + KubernetesExplainer.joinLimited(e.getValue(), MAX_NAMES))
+                + Wording.abbreviate(e.getValue(), MAX_NAMES))
         .toList();
   }
 

@@ -3,6 +3,7 @@ package dev.sluice.plane.ipvs;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.Wording;
 import dev.sluice.lvs.ForwardingPlane.Labels;
 import dev.sluice.lvs.PlaneWarning;
 import java.util.List;
@@ -36,8 +37,9 @@ final class IpvsOperatorMessages {
     List<IpvsNetlinkClient.Refused> causes =
         refused.stream().filter(r -> r.errno() != Errno.ESRCH).toList();
     return "IPVS refused to "
-        + joinLimited(
-            (causes.isEmpty() ? refused : causes).stream().map(r -> refused(r, labels)).toList())
+        + Wording.abbreviate(
+            (causes.isEmpty() ? refused : causes).stream().map(r -> refused(r, labels)).toList(),
+            MAX_LISTED_ITEMS)
         + "; everything else is active";
   }
 
@@ -64,7 +66,8 @@ final class IpvsOperatorMessages {
    */
   static String repaired(List<KernelChange> changes, Labels labels) {
     return "another program changed our entries in IPVS; the daemon had to "
-        + joinLimited(changes.stream().map(c -> c.describe(labels)).toList());
+        + Wording.abbreviate(
+            changes.stream().map(c -> c.describe(labels)).toList(), MAX_LISTED_ITEMS);
   }
 
   /** Names entries that are not ours. */
@@ -76,12 +79,5 @@ final class IpvsOperatorMessages {
             "IPVS has entries that other programs created, which are left unchanged and unchecked",
             "put them into the configuration, or remove them with the program that created them"),
         entries);
-  }
-
-  private static String joinLimited(List<String> items) {
-    int more = items.size() - MAX_LISTED_ITEMS;
-    return more > 0
-        ? String.join(", ", items.subList(0, MAX_LISTED_ITEMS)) + " and " + more + " more"
-        : String.join(", ", items);
   }
 }

@@ -10,6 +10,7 @@ import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.port.HostFault;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.Wording;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.symptom.Symptom;
@@ -125,7 +126,7 @@ public final class HostFaultWatch {
         .forEach((cause, services) ->
             now.add(
                 cause
-                    .problem(abbreviatedNames(services, names))
+                    .problem(Wording.abbreviate(services, MAX_NAMED_SERVICES, names::label))
                     .criticalIf(services.stream().anyMatch(getsClients))));
     Set<Problem.Key> before = known.stream().map(Problem::key).collect(Collectors.toSet());
     known = List.copyOf(now);
@@ -166,12 +167,5 @@ public final class HostFaultWatch {
             + " receives no packets: nftables and iptables set marks too late for it, and no"
             + " 'match' line sets this one",
         "add the line that 'sluice doctor' shows");
-  }
-
-  private static String abbreviatedNames(
-      List<VirtualServer.Key> services, ServiceNameLookup names) {
-    int more = services.size() - MAX_NAMED_SERVICES;
-    return String.join(", ", services.stream().limit(MAX_NAMED_SERVICES).map(names::label).toList())
-        + (more > 0 ? " and " + more + " more" : "");
   }
 }

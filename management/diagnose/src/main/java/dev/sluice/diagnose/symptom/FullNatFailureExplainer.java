@@ -7,6 +7,7 @@ import static dev.sluice.diagnose.symptom.SymptomExplainer.sentenceSubject;
 import dev.sluice.api.status.SymptomKind;
 import dev.sluice.config.FullNatPortRange;
 import dev.sluice.director.event.SymptomExplanation;
+import dev.sluice.linux.Wording;
 import dev.sluice.lvs.symptom.Symptom;
 import java.net.InetAddress;
 import java.util.List;
@@ -52,9 +53,7 @@ final class FullNatFailureExplainer {
     List<InetAddress> all = servers.localAddresses();
     return all.isEmpty()
         ? "the local address of full NAT"
-        : "full NAT's local address "
-            + localAddress(servers)
-            + (all.size() == 1 ? "" : " and " + (all.size() - 1) + " more");
+        : "full NAT's local address " + localAddress(servers) + Wording.andMore(all.size() - 1);
   }
 
   /** Returns the remedy for a server whose firewall has banned the local addresses. */
@@ -77,11 +76,7 @@ final class FullNatFailureExplainer {
     return new SymptomExplanation(
         SymptomKind.NO_PORT,
         SymptomExplainer.service(scope),
-        fact
-            + ", and this director dropped "
-            + s.dropped()
-            + (s.dropped() == 1 ? " packet" : " packets")
-            + " (no_port)",
+        fact + ", and this director dropped " + Wording.count(s.dropped(), "packet") + " (no_port)",
         "full NAT has run out of local ports to "
             + scope.firstServerLabel()
             + (scope.servers().size() == 1 ? "" : " and the others")

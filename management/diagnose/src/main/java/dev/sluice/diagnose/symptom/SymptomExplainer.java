@@ -7,6 +7,7 @@ import dev.sluice.director.event.SymptomExplanation;
 import dev.sluice.director.plan.ServiceNameLookup;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
+import dev.sluice.linux.Wording;
 import dev.sluice.lvs.symptom.Symptom;
 import dev.sluice.lvs.symptom.Symptom.FailedAttempts;
 import java.net.Inet6Address;
@@ -171,8 +172,7 @@ public final class SymptomExplainer {
         "packets for "
             + server
             + " loop back to this director: "
-            + tried.connections()
-            + (tried.connections() == 1 ? " connection" : " connections")
+            + Wording.count(tried.connections(), "connection")
             + " caused "
             + tried.packets()
             + " packets"
@@ -289,8 +289,7 @@ public final class SymptomExplainer {
     long n = t.connections();
     return n
         + " of "
-        + n
-        + (n == 1 ? " connection" : " connections")
+        + Wording.count(n, "connection")
         + (scope.all()
             ? ""
             : " to " + scope.names().label(scope.service(), scope.servers().getFirst()))

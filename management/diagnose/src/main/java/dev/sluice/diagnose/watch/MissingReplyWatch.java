@@ -11,6 +11,7 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.plan.ServiceNameLookup;
+import dev.sluice.linux.Wording;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
@@ -224,15 +225,10 @@ final class MissingReplyWatch {
 
   private static String silentServers(
       VirtualServer.Key service, List<RealKey> silent, ServiceNameLookup names) {
-    int more = silent.size() - MAX_NAMED_SERVERS;
     return silent.isEmpty()
         ? ""
         : "; nothing came from "
-            + silent.stream()
-                .limit(MAX_NAMED_SERVERS)
-                .map(server -> names.label(service, server))
-                .collect(Collectors.joining(", "))
-            + (more > 0 ? " and " + more + " more" : "");
+            + Wording.abbreviate(silent, MAX_NAMED_SERVERS, server -> names.label(service, server));
   }
 
   private String remedy(VirtualServer.Key service, boolean refused, boolean mayBeOneWay) {

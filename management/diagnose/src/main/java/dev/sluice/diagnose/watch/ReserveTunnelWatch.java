@@ -15,6 +15,7 @@ import dev.sluice.diagnose.symptom.TunnelProbe.Target;
 import dev.sluice.director.DirectorView;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.Wording;
 import dev.sluice.linux.thread.BackgroundPoll;
 import dev.sluice.lvs.pool.PoolStatus;
 import dev.sluice.lvs.pool.ServicePool;
@@ -188,10 +189,7 @@ final class ReserveTunnelWatch {
   private static Problem problem(
       VirtualServer.Key service, String label, List<Target> failing, Direct result) {
     List<String> servers = failing.stream().map(target -> Addresses.text(target.server())).toList();
-    int more = servers.size() - MAX_NAMED_SERVERS;
-    String named =
-        servers.stream().limit(MAX_NAMED_SERVERS).collect(Collectors.joining(", "))
-            + (more > 0 ? " and " + more + " more" : "");
+    String named = Wording.abbreviate(servers, MAX_NAMED_SERVERS);
     String vip = Addresses.text(service.address());
     String summary =
         "%s: a connection to the VIP through the tunnel to %s (in reserve) %s, although the health check passes; clients would fail there if this site had to borrow servers"

@@ -1,6 +1,7 @@
 package dev.sluice.hooks.track;
 
 import dev.sluice.config.model.track.TrackProcess;
+import dev.sluice.linux.Wording;
 
 /**
  * The immutable state of one {@code vrrp_track_process}, which is up while {@code quorum <= count
@@ -52,8 +53,7 @@ record ProcessQuorum(int count, boolean up, long dueNanos) {
 
   /** Returns a description of the state for the log, such as "2 run, 1 or more wanted". */
   String evidence(TrackProcess config) {
-    return count
-        + (count == 1 ? " runs, " : " run, ")
+    return Wording.count(count, "runs, ", "run, ")
         + config.quorum()
         + (config.quorumMax() == Integer.MAX_VALUE ? " or more" : " to " + config.quorumMax())
         + " wanted";

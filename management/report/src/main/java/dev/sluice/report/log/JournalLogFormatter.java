@@ -8,6 +8,7 @@ import dev.sluice.director.event.ServiceAndServerNames;
 import dev.sluice.discovery.DiscoveryEvent;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ObjectNames;
+import dev.sluice.linux.Wording;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.PassiveCheck;
 import dev.sluice.lvs.pool.PoolEvent;
@@ -72,8 +73,7 @@ public final class JournalLogFormatter {
           line(
               Level.INFO,
               "plane: "
-                  + e.added()
-                  + (e.added() == 1 ? " service added, " : " services added, ")
+                  + Wording.count(e.added(), "service added, ", "services added, ")
                   + e.changed()
                   + " changed, "
                   + e.removed()

@@ -3,6 +3,7 @@ package dev.sluice.report.status;
 import dev.sluice.config.SecretKeywords;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Wording;
 
 /**
  * Describes the target of a health check in one line, such as its address, port and URL path.
@@ -16,13 +17,12 @@ final class CheckTargetFormatter {
       case Checker.Tcp tcp -> endpoint(tcp.connection());
       case Checker.Http http -> {
         String first = http.urls().isEmpty() ? "" : http.urls().getFirst().path();
-        String more = http.urls().size() > 1 ? " and " + (http.urls().size() - 1) + " more" : "";
+        String more = Wording.andMore(http.urls().size() - 1);
         yield endpoint(http.connection()) + " " + SecretKeywords.mask("path", first) + more;
       }
       case Checker.Misc misc -> misc.script().shown();
       case Checker.Smtp smtp ->
-          endpoint(smtp.hosts().getFirst())
-              + (smtp.hosts().size() > 1 ? " and " + (smtp.hosts().size() - 1) + " more" : "");
+          endpoint(smtp.hosts().getFirst()) + Wording.andMore(smtp.hosts().size() - 1);
       case Checker.Dns dns -> endpoint(dns.connection()) + " " + dns.type() + " " + dns.name();
       case Checker.Udp udp -> endpoint(udp.connection());
       case Checker.Ping ping -> Addresses.text(ping.connection().address());

@@ -6,6 +6,7 @@ import dev.sluice.api.problem.Subject;
 import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.api.status.StatusReport;
+import dev.sluice.linux.Wording;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -142,11 +143,8 @@ final class UnreachableSiteProblems {
         "site %s is unreachable: none of its directors answers (%s)"
             .formatted(site.name(), directors);
     if (!servers.isEmpty()) {
-      String named = servers.stream().limit(MAX_NAMED_SERVERS).collect(Collectors.joining(", "));
-      int more = servers.size() - MAX_NAMED_SERVERS;
-      summary +=
-          ", and its servers fail their checks from here (%s%s)"
-              .formatted(named, more > 0 ? " and " + more + " more" : "");
+      String named = Wording.abbreviate(servers, MAX_NAMED_SERVERS);
+      summary += ", and its servers fail their checks from here (%s)".formatted(named);
     }
     return ProblemCode.PEER_DOWN.of(
         Subject.of(Subject.Kind.SITE, site.name()),

@@ -17,13 +17,13 @@ import dev.sluice.config.table.ParsedValues;
 import dev.sluice.config.text.ConfigToken;
 import dev.sluice.config.text.DiagnosticCollector;
 import dev.sluice.linux.SpellingSuggestions;
+import dev.sluice.linux.Wording;
 import java.net.Inet4Address;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * Builds the VRRP instances, sync groups and tracked scripts after the whole file has been read. It
@@ -220,14 +220,12 @@ public final class VrrpConfigResolver {
     if (isRequiredInterfaceMissing()) {
       List<String> names = List.copyOf(context.missingInterfaces());
       boolean one = names.size() == 1;
-      int more = names.size() - MAX_LISTED_INTERFACES;
       diagnostics.refused(
           null,
           "interfaces-missing",
           "the configuration needs "
               + (one ? "an interface that does not exist: " : "interfaces that do not exist: ")
-              + names.stream().limit(MAX_LISTED_INTERFACES).collect(Collectors.joining(", "))
-              + (more > 0 ? " and " + more + " more" : ""),
+              + Wording.abbreviate(names, MAX_LISTED_INTERFACES),
           "the daemon does not start",
           (one ? "create it" : "create them")
               + " first, correct the name, or add dynamic_interfaces to global_defs");
