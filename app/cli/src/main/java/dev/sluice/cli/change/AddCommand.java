@@ -2,6 +2,7 @@ package dev.sluice.cli.change;
 
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.linux.FileError;
 import java.io.IOException;
@@ -26,10 +27,8 @@ public final class AddCommand implements Subcommand {
             + " new server gets the settings and health checks of the service's first server.",
         "'add service FILE' adds the virtual_server block in FILE. If FILE is -, the"
             + " block is read from standard input.");
-    ServiceChangeCall.declareOption(
-        spec, "N", "weight of the real server (default: 1)", "--weight");
-    ServiceChangeCall.declareOption(
-        spec, "NAME", "name of the real server (default: none)", "--name");
+    Declare.value(spec, "--weight", "N", "weight of the real server (default: 1)");
+    Declare.value(spec, "--name", "NAME", "name of the real server (default: none)");
   }
 
   @Override

@@ -1,12 +1,11 @@
 package dev.sluice.cli.change;
 
 import dev.sluice.api.override.ServiceChange;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.command.Subcommand;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -26,18 +25,16 @@ public final class BlockCommand implements Subcommand {
         "Blocks apply only to virtual servers. Use the firewall to block the clients of"
             + " a tracked program.");
     declareNetworks(spec);
-    ServiceChangeCall.declareOption(
+    Declare.value(
         spec,
+        "--for",
         "TIME",
-        "how long the block lasts, such as 90s, 10m, 1h or 7d (default: no expiry)",
-        "--for");
-    spec.addOption(
-        OptionSpec.builder("--force")
-            .type(boolean.class)
-            .description(
-                "block the network even if it contains a director, a VIP, a real server or all"
-                    + " addresses")
-            .build());
+        "how long the block lasts, such as 90s, 10m, 1h or 7d (default: no expiry)");
+    Declare.flag(
+        spec,
+        "--force",
+        "block the network even if it contains a director, a VIP, a real server or all"
+            + " addresses");
   }
 
   @Override
@@ -47,16 +44,7 @@ public final class BlockCommand implements Subcommand {
   }
 
   static void declareNetworks(CommandSpec spec) {
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("0..*")
-            .arity("1..*")
-            .required(true)
-            .paramLabel("NETWORK")
-            .type(List.class)
-            .auxiliaryTypes(String.class)
-            .description("an address, or ADDRESS/LENGTH")
-            .build());
+    Declare.argument(spec, "NETWORK", "1..*", "an address, or ADDRESS/LENGTH");
   }
 
   @Override

@@ -9,6 +9,7 @@ import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.command.InterruptionNotice;
 import dev.sluice.cli.command.Subcommand;
@@ -21,7 +22,6 @@ import java.util.Locale;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -62,35 +62,31 @@ public final class DrainCommand implements Subcommand {
         "'drain site NAME' drains the announced VIPs on all directors of that site, and"
             + " reports the site's addresses as down to name servers. You can run it on a"
             + " director of any site. The drain lasts until 'sluice undrain site NAME'.");
-    ServiceChangeCall.declareOption(
+    Declare.value(
         spec,
+        "--deadline",
         "TIME",
         "how long existing connections may last, such as 10m; for a director or site:"
             + " how long to retry while the other directors are not ready; for a site also"
-            + " the timeout of --wait (default there: 2m)",
-        "--deadline");
-    ServiceChangeCall.declareOption(
+            + " the timeout of --wait (default there: 2m)");
+    Declare.value(
         spec,
+        "--then",
         "ACTION",
         "what happens to the remaining connections at the deadline: keep, reset or drop"
-            + " (default: keep)",
-        "--then");
+            + " (default: keep)");
     ServiceChangeCall.declareKeep(spec);
-    spec.addOption(
-        OptionSpec.builder(RestartDrainCall.OPTION)
-            .type(boolean.class)
-            .description(
-                "for a director: wait until the daemon can be killed safely; the drain ends"
-                    + " automatically after the daemon's restart")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--wait")
-            .type(boolean.class)
-            .description(
-                "wait until the server has no connection left on any director, or until the"
-                    + " deadline; for a director: wait until the other directors have all VIPs, and"
-                    + " no more traffic arrives for announced VIPs")
-            .build());
+    Declare.flag(
+        spec,
+        RestartDrainCall.OPTION,
+        "for a director: wait until the daemon can be killed safely; the drain ends"
+            + " automatically after the daemon's restart");
+    Declare.flag(
+        spec,
+        "--wait",
+        "wait until the server has no connection left on any director, or until the"
+            + " deadline; for a director: wait until the other directors have all VIPs, and"
+            + " no more traffic arrives for announced VIPs");
   }
 
   @Override

@@ -2,10 +2,10 @@ package dev.sluice.cli.change;
 
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.Subcommand;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -22,14 +22,7 @@ public final class ResetCommand implements Subcommand {
         "This undoes drain, maintenance, set, add and remove, so that the"
             + " configuration file applies again.");
     ServiceChangeCall.declareKind(spec, "all");
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("1")
-            .arity("0..1")
-            .paramLabel("NAME")
-            .type(String.class)
-            .description("a name, or an address with or without its port")
-            .build());
+    Declare.argument(spec, "NAME", "0..1", "a name, or an address with or without its port");
   }
 
   @Override

@@ -9,6 +9,7 @@ import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.request.Request;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.ObjectKindAlias;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
@@ -18,8 +19,6 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -66,23 +65,14 @@ public final class ServiceChangeCall {
   /** Declares the arguments KIND and NAME, without any options. */
   static void declareObject(CommandSpec spec) {
     declareKind(spec);
-    declarePositional(spec, "1", "NAME", "a name, or an address with or without its port");
+    Declare.argument(spec, "NAME", "1", "a name, or an address with or without its port");
   }
 
   /** Declares KIND, which is a server, a service or one of {@code otherKinds}. */
   static void declareKind(CommandSpec spec, String... otherKinds) {
     List<String> kinds = new ArrayList<>(KINDS);
     kinds.addAll(List.of(otherKinds));
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("0")
-            .arity("1")
-            .required(true)
-            .paramLabel("KIND")
-            .type(String.class)
-            .completionCandidates(kinds)
-            .description(ObjectKindAlias.describe(kinds))
-            .build());
+    Declare.argument(spec, "KIND", "1", ObjectKindAlias.describe(kinds), kinds);
   }
 
   /**
@@ -96,16 +86,11 @@ public final class ServiceChangeCall {
             "If the command is refused, nothing changes. The exit status is then 1 for a"
                 + " server or service, and 3 for a director, machine or site.");
     declareKind(spec, DirectorDrainCall.KIND, HostDrainCall.KIND, DirectorDrainCall.SITE);
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("1")
-            .arity("0..1")
-            .paramLabel("NAME")
-            .type(String.class)
-            .description(
-                "a name, or an address with or without its port; omit it for director and"
-                    + " machine")
-            .build());
+    Declare.argument(
+        spec,
+        "NAME",
+        "0..1",
+        "a name, or an address with or without its port; omit it for director and" + " machine");
     DirectorDrainCall.declare(spec);
   }
 
@@ -119,40 +104,13 @@ public final class ServiceChangeCall {
   static void declareOptionsWithServiceHelp(
       CommandSpec spec, String service, String... description) {
     spec.usageMessage().description(description).footer(REFUSAL_FOOTER);
-    declareOption(spec, "VIP:PORT", service, "--service");
-    spec.addOption(
-        OptionSpec.builder("--dry-run")
-            .type(boolean.class)
-            .description("only show what would change")
-            .build());
-    spec.addOption(
-        OptionSpec.builder(LOCAL)
-            .type(boolean.class)
-            .description(
-                "change only this director, even if the directors share their runtime overrides")
-            .build());
+    Declare.value(spec, "--service", "VIP:PORT", service);
+    Declare.flag(spec, "--dry-run", "only show what would change");
+    Declare.flag(
+        spec,
+        LOCAL,
+        "change only this director, even if the directors share their runtime overrides");
     OutputFormat.declare(spec);
-  }
-
-  static void declarePositional(CommandSpec spec, String index, String label, String description) {
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index(index)
-            .arity("1")
-            .required(true)
-            .paramLabel(label)
-            .type(String.class)
-            .description(description)
-            .build());
-  }
-
-  static void declareOption(CommandSpec spec, String label, String description, String name) {
-    spec.addOption(
-        OptionSpec.builder(name)
-            .type(String.class)
-            .paramLabel(label)
-            .description(description)
-            .build());
   }
 
   /**
@@ -203,8 +161,8 @@ public final class ServiceChangeCall {
 
   /** Declares {@code --keep}. */
   static void declareKeep(CommandSpec spec) {
-    declareOption(
-        spec, "N", "refuse if a service would have fewer than N healthy servers left", "--keep");
+    Declare.value(
+        spec, "--keep", "N", "refuse if a service would have fewer than N healthy servers left");
   }
 
   /** Returns the value of {@code --keep}, or null if the option is absent. */

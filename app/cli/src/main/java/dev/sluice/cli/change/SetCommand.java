@@ -2,6 +2,7 @@ package dev.sluice.cli.change;
 
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.Subcommand;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
@@ -19,8 +20,8 @@ public final class SetCommand implements Subcommand {
         "Changes the weight of a real server, or of every server of a service," + " immediately.",
         "The weight decides a server's share of new connections. Weight 0 means no new"
             + " connections.");
-    ServiceChangeCall.declarePositional(spec, "2", "weight", "the word 'weight'");
-    ServiceChangeCall.declarePositional(spec, "3", "N", "the new weight, 0 or more");
+    Declare.argument(spec, "weight", "1", "the word 'weight'");
+    Declare.argument(spec, "N", "1", "the new weight, 0 or more");
   }
 
   @Override

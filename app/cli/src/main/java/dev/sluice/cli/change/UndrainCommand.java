@@ -4,6 +4,7 @@ import dev.sluice.api.ExitCode;
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.command.InterruptionNotice;
 import dev.sluice.cli.command.Subcommand;
@@ -11,7 +12,6 @@ import dev.sluice.cli.handover.DirectorDrainCall;
 import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -34,15 +34,13 @@ public final class UndrainCommand implements Subcommand {
         "'undrain machine' ends 'drain machine'. It waits until this machine's server"
             + " has passed its health checks, and then undrains the director.",
         "'undrain site NAME' lets all directors of that site serve clients again.");
-    spec.addOption(
-        OptionSpec.builder("--wait")
-            .type(boolean.class)
-            .description(
-                "wait until the server has passed its checks and gets clients; the exit status"
-                    + " is 3 if the deadline comes first")
-            .build());
-    ServiceChangeCall.declareOption(
-        spec, "TIME", "the timeout of --wait, or of 'undrain machine' (default: 2m)", "--deadline");
+    Declare.flag(
+        spec,
+        "--wait",
+        "wait until the server has passed its checks and gets clients; the exit status"
+            + " is 3 if the deadline comes first");
+    Declare.value(
+        spec, "--deadline", "TIME", "the timeout of --wait, or of 'undrain machine' (default: 2m)");
   }
 
   @Override

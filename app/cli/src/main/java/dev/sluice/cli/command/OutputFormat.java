@@ -1,7 +1,6 @@
 package dev.sluice.cli.command;
 
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -15,17 +14,9 @@ public enum OutputFormat {
 
   /** Declares both options. */
   public static void declare(CommandSpec spec) {
-    spec.addOption(
-        OptionSpec.builder("-o", "--output")
-            .type(String.class)
-            .paramLabel("FORM")
-            .description("the output format: table, wide or json (default: table)")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--json")
-            .type(boolean.class)
-            .description("the same as -o json")
-            .build());
+    Declare.value(
+        spec, "-o", "--output", "FORM", "the output format: table, wide or json (default: table)");
+    Declare.flag(spec, "--json", "the same as -o json");
   }
 
   /** Returns the format that the command line selects. */

@@ -3,12 +3,11 @@ package dev.sluice.cli.config;
 import dev.sluice.announce.router.RoutingDaemonConfigGenerator;
 import dev.sluice.api.ExitCode;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.Subcommand;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -29,27 +28,10 @@ public final class AnnounceConfigCommand implements Subcommand {
             "Prints the part of bird.conf or frr.conf that exports the addresses of the"
                 + " 'announce' block, with an example BGP or OSPF session as a comment. The"
                 + " output is the same for every director and address, and needs no running daemon.");
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("0")
-            .arity("1")
-            .required(true)
-            .paramLabel(String.join("|", DAEMONS))
-            .completionCandidates(DAEMONS)
-            .type(String.class)
-            .description("the routing daemon")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--as")
-            .paramLabel("NUMBER")
-            .type(String.class)
-            .description("for frr: the directors' AS number, as in 'router bgp NUMBER'")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--ospf")
-            .type(boolean.class)
-            .description("use OSPF instead of BGP")
-            .build());
+    Declare.argument(spec, String.join("|", DAEMONS), "1", "the routing daemon", DAEMONS);
+    Declare.value(
+        spec, "--as", "NUMBER", "for frr: the directors' AS number, as in 'router bgp NUMBER'");
+    Declare.flag(spec, "--ospf", "use OSPF instead of BGP");
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.sluice.cli.config;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.OutputFormat;
@@ -16,7 +17,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -50,39 +50,26 @@ public final class ApplyCommand implements Subcommand {
             "The exit status is 1 if the file was refused. The previous configuration then"
                 + " stays active. With --all, the exit status is 3 if the trial failed and was"
                 + " rolled back.");
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("0")
-            .arity("0..1")
-            .paramLabel("FILE")
-            .type(String.class)
-            .description(
-                "the new configuration file; without --all, its include paths are relative to"
-                    + " the daemon's current file")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--confirm")
-            .paramLabel("TIME")
-            .type(String.class)
-            .description("activate on trial for this long, such as 60s")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--force")
-            .type(boolean.class)
-            .description(
-                "apply the file even if an error in it would remove a running instance, service"
-                    + " or server, or if nothing would be left running; with --all, also overwrite"
-                    + " manual edits, ignore a failed trial, and leave out unreachable directors"
-                    + " (--skip is safer for that)")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--from")
-            .paramLabel("NAME")
-            .type(String.class)
-            .description(
-                "instead of FILE: fetch the active files from director NAME through ssh, and"
-                    + " apply them as --all does; use it on a director that has missed a change")
-            .build());
+    Declare.argument(
+        spec,
+        "FILE",
+        "0..1",
+        "the new configuration file; without --all, its include paths are relative to"
+            + " the daemon's current file");
+    Declare.value(spec, "--confirm", "TIME", "activate on trial for this long, such as 60s");
+    Declare.flag(
+        spec,
+        "--force",
+        "apply the file even if an error in it would remove a running instance, service"
+            + " or server, or if nothing would be left running; with --all, also overwrite"
+            + " manual edits, ignore a failed trial, and leave out unreachable directors"
+            + " (--skip is safer for that)");
+    Declare.value(
+        spec,
+        "--from",
+        "NAME",
+        "instead of FILE: fetch the active files from director NAME through ssh, and"
+            + " apply them as --all does; use it on a director that has missed a change");
     RolloutCall.declare(spec);
     RolloutCall.declareClientOptions(spec);
     RolloutCall.declareFileOptions(spec);

@@ -2,6 +2,7 @@ package dev.sluice.cli.config;
 
 import dev.sluice.api.ExitCode;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
@@ -24,8 +25,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -45,55 +44,31 @@ public final class CheckConfigCommand implements Subcommand {
             "The exit status follows 'keepalived -t': 0 if the file is valid, 2 if a keyword"
                 + " lacks its parameter, 6 if the file is missing or if scripts lack script"
                 + " security, and 5 for any other error, such as a missing interface.");
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("0")
-            .arity("0..1")
-            .required(false)
-            .paramLabel("FILE")
-            .type(String.class)
-            .description("the configuration file")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--explain")
-            .paramLabel("KEYWORD")
-            .type(String.class)
-            .description("explain a keyword instead of reading a file")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("-i", "--config-id")
-            .paramLabel("ID")
-            .type(String.class)
-            .description(
-                "the ID that '@id ...' lines are compared with (default: the short host name)")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--director")
-            .paramLabel("NAME")
-            .type(String.class)
-            .description(
-                "check the file as this director of its cluster block would read it; works on"
-                    + " any machine")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--expand")
-            .type(boolean.class)
-            .description(
-                "print an equivalent file without cluster block, includes and variables; secrets are not masked")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--plane")
-            .paramLabel("KIND")
-            .type(String.class)
-            .description(
-                "the data plane to check for; with ipvs, also report what IPVS does not support"
-                    + " (default: the file's lvs_plane)")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--strict")
-            .type(boolean.class)
-            .description("also fail on sluice's own warnings, with status 5")
-            .build());
+    Declare.argument(spec, "FILE", "0..1", "the configuration file");
+    Declare.value(spec, "--explain", "KEYWORD", "explain a keyword instead of reading a file");
+    Declare.value(
+        spec,
+        "-i",
+        "--config-id",
+        "ID",
+        "the ID that '@id ...' lines are compared with (default: the short host name)");
+    Declare.value(
+        spec,
+        "--director",
+        "NAME",
+        "check the file as this director of its cluster block would read it; works on"
+            + " any machine");
+    Declare.flag(
+        spec,
+        "--expand",
+        "print an equivalent file without cluster block, includes and variables; secrets are not masked");
+    Declare.value(
+        spec,
+        "--plane",
+        "KIND",
+        "the data plane to check for; with ipvs, also report what IPVS does not support"
+            + " (default: the file's lvs_plane)");
+    Declare.flag(spec, "--strict", "also fail on sluice's own warnings, with status 5");
     OutputFormat.declare(spec);
   }
 

@@ -7,6 +7,7 @@ import dev.sluice.api.config.DriftAnswer;
 import dev.sluice.api.request.Request;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
@@ -15,8 +16,6 @@ import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -39,21 +38,13 @@ public final class DiffCommand implements Subcommand {
                 + " 1 if the daemon would refuse the file.",
             "With --peer, it is 0 if all peers have the same services, 3 if a peer differs,"
                 + " and 1 if a peer cannot be compared.");
-    spec.addOption(
-        OptionSpec.builder("--peer")
-            .type(boolean.class)
-            .description("compare the running services with those of the other directors instead")
-            .build());
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("0")
-            .arity("0..1")
-            .required(false)
-            .paramLabel("FILE")
-            .type(String.class)
-            .description(
-                "the file to compare (default: the daemon's own file, as it is on disk now)")
-            .build());
+    Declare.flag(
+        spec, "--peer", "compare the running services with those of the other directors instead");
+    Declare.argument(
+        spec,
+        "FILE",
+        "0..1",
+        "the file to compare (default: the daemon's own file, as it is on disk now)");
     OutputFormat.declare(spec);
   }
 

@@ -1,5 +1,6 @@
 package dev.sluice.cli.config;
 
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
@@ -8,7 +9,6 @@ import dev.sluice.cli.rollout.RolloutCall;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /** Declares {@code sluice edit}, which {@link EditCall} carries out. */
@@ -21,16 +21,11 @@ public final class EditCommand implements Subcommand {
             "Your edit is kept if it has an error, if its trial fails, or if it would undo a change that somebody has made in the meantime. The command then prints how to continue.")
         .footer(
             "The exit status is 1 if the change was refused, and 3 if the trial failed and was rolled back.");
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("0..*")
-            .arity("0..*")
-            .paramLabel("FILE")
-            .type(List.class)
-            .auxiliaryTypes(String.class)
-            .description(
-                "the files to open instead of the main file, relative to the daemon's configuration folder; or the path of a kept edit")
-            .build());
+    Declare.argument(
+        spec,
+        "FILE",
+        "0..*",
+        "the files to open instead of the main file, relative to the daemon's configuration folder; or the path of a kept edit");
     CommandSpec shared = CommandSpec.create();
     RolloutCall.declare(shared);
     RolloutCall.declareClientOptions(shared);
@@ -42,11 +37,7 @@ public final class EditCommand implements Subcommand {
               : option.description()[0].replace("with --all: ", "");
       spec.addOption(option.toBuilder().description(description).build());
     }
-    spec.addOption(
-        OptionSpec.builder("--force")
-            .type(boolean.class)
-            .description("override the same safeguards as 'apply FILE --all --force'")
-            .build());
+    Declare.flag(spec, "--force", "override the same safeguards as 'apply FILE --all --force'");
     OutputFormat.declare(spec);
   }
 

@@ -2,6 +2,7 @@ package dev.sluice.cli.config;
 
 import dev.sluice.api.ExitCode;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.config.ConfigFormatter;
@@ -21,8 +22,6 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -37,25 +36,10 @@ public final class FmtCommand implements Subcommand {
             "Prints a configuration file with one statement per line and indented blocks."
                 + " Comments are kept, and the meaning does not change.")
         .footer("With --check, the exit status is 3 if the file is not formatted.");
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("0")
-            .arity("1")
-            .required(true)
-            .paramLabel("FILE")
-            .type(String.class)
-            .description("the configuration file")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("-w", "--write")
-            .type(boolean.class)
-            .description("write the result into the file")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--check")
-            .type(boolean.class)
-            .description("print nothing; the exit status shows whether the file is formatted")
-            .build());
+    Declare.argument(spec, "FILE", "1", "the configuration file");
+    Declare.flag(spec, "-w", "--write", "write the result into the file");
+    Declare.flag(
+        spec, "--check", "print nothing; the exit status shows whether the file is formatted");
   }
 
   @Override

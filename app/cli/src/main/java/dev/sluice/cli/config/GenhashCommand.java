@@ -3,6 +3,7 @@ package dev.sluice.cli.config;
 import dev.sluice.api.ExitCode;
 import dev.sluice.check.HttpBodyDigester;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.config.model.check.Checker;
 import java.net.InetAddress;
@@ -11,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -31,21 +31,21 @@ public final class GenhashCommand implements Subcommand {
         .description(
             "Fetches a page as a health check does, and prints the MD5 hash of its body,"
                 + " like keepalived's genhash. Use the hash as the 'digest' of a url block.");
-    option(spec, "ADDRESS", "the real server's address", "-s", "--server");
-    option(spec, "PORT", "the server's port (default: 80, or 443 with -S)", "-p", "--port");
-    option(spec, "PATH", "the path of the page (default: /)", "-u", "--url");
-    option(spec, "NAME", "the value of the Host header", "-V", "--use-virtualhost");
-    option(
+    Declare.value(spec, "-s", "--server", "ADDRESS", "the real server's address");
+    Declare.value(spec, "-p", "--port", "PORT", "the server's port (default: 80, or 443 with -S)");
+    Declare.value(spec, "-u", "--url", "PATH", "the path of the page (default: /)");
+    Declare.value(spec, "-V", "--use-virtualhost", "NAME", "the value of the Host header");
+    Declare.value(
         spec,
-        "VERSION",
-        "the HTTP version: 1.0, 1.0c (with Connection: close) or 1.1",
         "-P",
-        "--protocol");
-    option(spec, "SECONDS", "timeout in seconds (default: 5)", "-t", "--timeout");
-    option(spec, "MARK", "firewall mark of the connection", "-m", "--fwmark");
-    flag(spec, "connect with TLS", "-S", "--use-ssl");
-    flag(spec, "send the virtual host in the TLS handshake (SNI)", "-I", "--use-sni");
-    flag(spec, "print details of the response to stderr", "-v", "--verbose");
+        "--protocol",
+        "VERSION",
+        "the HTTP version: 1.0, 1.0c (with Connection: close) or 1.1");
+    Declare.value(spec, "-t", "--timeout", "SECONDS", "timeout in seconds (default: 5)");
+    Declare.value(spec, "-m", "--fwmark", "MARK", "firewall mark of the connection");
+    Declare.flag(spec, "-S", "--use-ssl", "connect with TLS");
+    Declare.flag(spec, "-I", "--use-sni", "send the virtual host in the TLS handshake (SNI)");
+    Declare.flag(spec, "-v", "--verbose", "print details of the response to stderr");
   }
 
   @Override
@@ -54,15 +54,6 @@ public final class GenhashCommand implements Subcommand {
         new Example(
             "Compute the digest of a server's health page",
             "sluice genhash -s 192.0.2.21 -p 80 -u /health"));
-  }
-
-  private static void option(CommandSpec spec, String label, String what, String... names) {
-    spec.addOption(
-        OptionSpec.builder(names).type(String.class).paramLabel(label).description(what).build());
-  }
-
-  private static void flag(CommandSpec spec, String what, String... names) {
-    spec.addOption(OptionSpec.builder(names).type(boolean.class).description(what).build());
   }
 
   @Override

@@ -8,6 +8,7 @@ import dev.sluice.api.request.Request;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.daemon.process.DaemonSignal;
@@ -16,7 +17,6 @@ import java.io.PrintStream;
 import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -39,18 +39,12 @@ public final class ReloadCommand implements Subcommand {
         .footer(
             "The exit status is 1 if the file was refused. The previous configuration then"
                 + " stays active.");
-    spec.addOption(
-        OptionSpec.builder("--force")
-            .type(boolean.class)
-            .description(
-                "apply the file even if an error in it would remove a running instance, service"
-                    + " or server, or if nothing would be left running")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--dry-run")
-            .type(boolean.class)
-            .description("only report whether the daemon would accept the file")
-            .build());
+    Declare.flag(
+        spec,
+        "--force",
+        "apply the file even if an error in it would remove a running instance, service"
+            + " or server, or if nothing would be left running");
+    Declare.flag(spec, "--dry-run", "only report whether the daemon would accept the file");
     OutputFormat.declare(spec);
   }
 

@@ -6,6 +6,7 @@ import dev.sluice.api.config.ReloadOutcome;
 import dev.sluice.api.request.Request;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
@@ -16,8 +17,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -45,22 +44,14 @@ public final class RollbackCommand implements Subcommand {
             "The exit status is 3 if there is nothing to roll back to, or if the trial of"
                 + " --all has failed.");
     RolloutCall.declare(spec);
-    spec.addOption(
-        OptionSpec.builder("--force")
-            .type(boolean.class)
-            .description("with --all: override the same safeguards as 'apply FILE --all --force'")
-            .build());
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("0")
-            .arity("0..1")
-            .required(false)
-            .paramLabel("FILE")
-            .type(String.class)
-            .description(
-                "with --all: a file whose cluster block lists the directors, if this machine is"
-                    + " not one of them")
-            .build());
+    Declare.flag(
+        spec, "--force", "with --all: override the same safeguards as 'apply FILE --all --force'");
+    Declare.argument(
+        spec,
+        "FILE",
+        "0..1",
+        "with --all: a file whose cluster block lists the directors, if this machine is"
+            + " not one of them");
     OutputFormat.declare(spec);
   }
 

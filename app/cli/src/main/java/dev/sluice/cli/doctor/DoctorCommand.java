@@ -9,6 +9,7 @@ import dev.sluice.api.control.StuckDaemon;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
@@ -31,7 +32,6 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -67,21 +67,18 @@ public final class DoctorCommand implements Subcommand {
             "Without -f, it uses the configuration of the running daemon, and checks that"
                 + " the installed service is running.")
         .footer("The exit status is 3 if any check fails.");
-    spec.addOption(
-        OptionSpec.builder("-f", "--use-file")
-            .type(String.class)
-            .paramLabel("FILE")
-            .description(
-                "check against this configuration: its interfaces, VIPs, router IDs and scripts")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--run-checks")
-            .description("with -f: run each network health check of the file's real servers once")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--run-scripts")
-            .description("like --run-checks, but also run the scripts of MISC_CHECK")
-            .build());
+    Declare.value(
+        spec,
+        "-f",
+        "--use-file",
+        "FILE",
+        "check against this configuration: its interfaces, VIPs, router IDs and scripts");
+    Declare.flag(
+        spec,
+        "--run-checks",
+        "with -f: run each network health check of the file's real servers once");
+    Declare.flag(
+        spec, "--run-scripts", "like --run-checks, but also run the scripts of MISC_CHECK");
     OutputFormat.declare(spec);
   }
 

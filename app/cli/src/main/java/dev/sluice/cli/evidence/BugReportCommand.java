@@ -2,6 +2,7 @@ package dev.sluice.cli.evidence;
 
 import dev.sluice.api.ExitCode;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.config.TextSanitizer;
@@ -20,8 +21,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Set;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /** Implements {@code sluice bug-report}, which writes the evidence about a director to one file. */
@@ -41,20 +40,17 @@ public final class BugReportCommand implements Subcommand {
             "Secrets and unknown words are masked; addresses and names are not. Only you can read"
                 + " the file, and the command sends it nowhere.")
         .footer("The exit status is 0 if the file was written, even if parts are missing.");
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("0")
-            .arity("0..1")
-            .paramLabel("FILE")
-            .type(String.class)
-            .description("the new file (default: sluice-report-HOST-TIME.txt in this directory)")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("-f", "--use-file")
-            .type(String.class)
-            .paramLabel("FILE")
-            .description("the configuration file (default: that of the daemon or of the service)")
-            .build());
+    Declare.argument(
+        spec,
+        "FILE",
+        "0..1",
+        "the new file (default: sluice-report-HOST-TIME.txt in this directory)");
+    Declare.value(
+        spec,
+        "-f",
+        "--use-file",
+        "FILE",
+        "the configuration file (default: that of the daemon or of the service)");
   }
 
   @Override

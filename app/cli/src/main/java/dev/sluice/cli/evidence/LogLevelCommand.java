@@ -6,14 +6,13 @@ import dev.sluice.api.request.Request;
 import dev.sluice.api.trace.LogLevelAnswer;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
 import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /** Implements {@code sluice log-level}, which shows the log level or changes it for a while. */
@@ -27,22 +26,12 @@ public final class LogLevelCommand implements Subcommand {
             "Changes the log level of the running daemon, without a restart. When the time is"
                 + " over, the daemon returns to the level with which it was started. Without"
                 + " LEVEL, the command shows the current level.");
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("0")
-            .arity("0..1")
-            .paramLabel("LEVEL")
-            .type(String.class)
-            .completionCandidates(LogLevelAnswer.LEVELS)
-            .description("error, warning, info or debug")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--for")
-            .type(String.class)
-            .paramLabel("DURATION")
-            .description(
-                "how long the level applies, at most 1d (default: " + DEFAULT_DURATION + ")")
-            .build());
+    Declare.argument(spec, "LEVEL", "0..1", "error, warning, info or debug", LogLevelAnswer.LEVELS);
+    Declare.value(
+        spec,
+        "--for",
+        "DURATION",
+        "how long the level applies, at most 1d (default: " + DEFAULT_DURATION + ")");
     OutputFormat.declare(spec);
   }
 

@@ -12,6 +12,7 @@ import dev.sluice.api.request.Request;
 import dev.sluice.api.status.RouteState;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.cli.command.WaitProgressPrinter;
@@ -24,7 +25,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -49,13 +49,11 @@ public final class DirectorDrainCall {
 
   /** Declares {@code --force}, which applies only to the drain of a director, a host or a site. */
   public static void declare(CommandSpec spec) {
-    spec.addOption(
-        OptionSpec.builder(FORCE)
-            .type(boolean.class)
-            .description(
-                "for a director, machine or site: proceed even if the other directors are not"
-                    + " ready, and report what breaks")
-            .build());
+    Declare.flag(
+        spec,
+        FORCE,
+        "for a director, machine or site: proceed even if the other directors are not"
+            + " ready, and report what breaks");
   }
 
   /**

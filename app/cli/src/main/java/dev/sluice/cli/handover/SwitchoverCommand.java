@@ -7,6 +7,7 @@ import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.request.Request;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.InterruptionNotice;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
@@ -14,8 +15,6 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -41,28 +40,20 @@ public final class SwitchoverCommand implements Subcommand {
                 + " whatever the priorities are, until you use --back or until no other director"
                 + " is MASTER.")
         .footer("If the command is refused, nothing changes, and the exit status is 3.");
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("0")
-            .arity("1")
-            .required(true)
-            .paramLabel("INSTANCE")
-            .type(String.class)
-            .description("the name of a vrrp_instance or vrrp_sync_group")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--to")
-            .paramLabel("NODE")
-            .type(String.class)
-            .description("proceed only if NODE (an address or host name) would become the master")
-            .build());
-    flag(spec, "--back", "undo the switchover: this director preempts if its priority is higher");
-    flag(
+    Declare.argument(spec, "INSTANCE", "1", "the name of a vrrp_instance or vrrp_sync_group");
+    Declare.value(
+        spec,
+        "--to",
+        "NODE",
+        "proceed only if NODE (an address or host name) would become the master");
+    Declare.flag(
+        spec, "--back", "undo the switchover: this director preempts if its priority is higher");
+    Declare.flag(
         spec,
         "--force",
         "proceed even if the other director is not ready or runs keepalived, and"
             + " report what breaks");
-    flag(spec, "--dry-run", "only report whether it would succeed, and what would break");
+    Declare.flag(spec, "--dry-run", "only report whether it would succeed, and what would break");
     OutputFormat.declare(spec);
   }
 
@@ -72,10 +63,6 @@ public final class SwitchoverCommand implements Subcommand {
         new Example(
             "Move the VIPs of the instance web to another director", "sluice switchover web"),
         new Example("Move them back", "sluice switchover web --back"));
-  }
-
-  private static void flag(CommandSpec spec, String name, String text) {
-    spec.addOption(OptionSpec.builder(name).type(boolean.class).description(text).build());
   }
 
   @Override

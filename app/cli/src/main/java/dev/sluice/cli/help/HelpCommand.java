@@ -6,6 +6,7 @@ import dev.sluice.api.request.Request;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.ObjectKindAlias;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.Subcommand;
@@ -21,7 +22,6 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -35,20 +35,13 @@ final class HelpCommand implements Subcommand {
   @Override
   public void declare(CommandSpec spec) {
     spec.usageMessage().description("Lists the commands, or explains a command or a problem code.");
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("0")
-            .arity("0..1")
-            .paramLabel("COMMAND|CODE")
-            .completionCandidates(topics())
-            .type(String.class)
-            .description("the command or problem code to explain; 'problems' lists the codes")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--completion")
-            .type(boolean.class)
-            .description("print the bash completion script")
-            .build());
+    Declare.argument(
+        spec,
+        "COMMAND|CODE",
+        "0..1",
+        "the command or problem code to explain; 'problems' lists the codes",
+        topics());
+    Declare.flag(spec, "--completion", "print the bash completion script");
     // The completion scripts use this hidden option to list the names that 'why KIND' accepts.
     spec.addOption(OptionSpec.builder("--names").type(String.class).hidden(true).build());
     // The packaging scripts in tools/dist use this hidden option to write the man pages.

@@ -2,6 +2,7 @@ package dev.sluice.cli.init;
 
 import dev.sluice.api.ExitCode;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.cli.doctor.DoctorCommand;
@@ -28,8 +29,6 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -47,38 +46,26 @@ public final class InitCommand implements Subcommand {
                 + " unless it exists, runs 'sluice doctor', and prints the remaining steps. The"
                 + " command activates nothing.",
             "On a terminal, it asks for the values that you have not given as options.");
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("0")
-            .arity("0..1")
-            .required(false)
-            .paramLabel("FILE")
-            .type(String.class)
-            .description("the file to write (default: sluice.conf in the current directory)")
-            .build());
-    option(spec, "--director", "NAME=ADDRESS", "a director; repeat it, highest priority first");
-    option(spec, "--vip", "ADDRESS", "the virtual address, optionally with /PREFIX");
-    option(spec, "--port", "PORT", "a TCP port of the service; may be repeated (default: 80)");
-    option(spec, "--server", "ADDRESS", "a real server, which may be a director; may be repeated");
-    option(
+    Declare.argument(
+        spec, "FILE", "0..1", "the file to write (default: sluice.conf in the current directory)");
+    Declare.values(
+        spec, "--director", "NAME=ADDRESS", "a director; repeat it, highest priority first");
+    Declare.values(spec, "--vip", "ADDRESS", "the virtual address, optionally with /PREFIX");
+    Declare.values(
+        spec, "--port", "PORT", "a TCP port of the service; may be repeated (default: 80)");
+    Declare.values(
+        spec, "--server", "ADDRESS", "a real server, which may be a director; may be repeated");
+    Declare.values(
         spec, "--program", "NAME", "instead of servers: a program on the directors, such as nginx");
-    option(
+    Declare.values(
         spec,
         "--method",
         "METHOD",
         "forwarding by DR, NAT or FNAT (default: DR); " + FullNat.CAVEAT);
-    option(spec, "--router-id", "ID", "the VRRP router ID, 1 to 255 (default: 51)");
-    spec.addOption(
-        OptionSpec.builder("--key")
-            .paramLabel("FILE")
-            .type(String.class)
-            .description("the key file on every director (default: /etc/sluice/sync.key)")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--force")
-            .type(boolean.class)
-            .description("replace FILE if it exists; a key is never replaced")
-            .build());
+    Declare.values(spec, "--router-id", "ID", "the VRRP router ID, 1 to 255 (default: 51)");
+    Declare.value(
+        spec, "--key", "FILE", "the key file on every director (default: /etc/sluice/sync.key)");
+    Declare.flag(spec, "--force", "replace FILE if it exists; a key is never replaced");
   }
 
   @Override
@@ -102,16 +89,6 @@ public final class InitCommand implements Subcommand {
             "Create only a VIP, to which you add your own track_script or notify script",
             "sluice init --director lb1=192.0.2.11 --director lb2=192.0.2.12 --vip"
                 + " 192.0.2.10"));
-  }
-
-  private static void option(CommandSpec spec, String name, String label, String description) {
-    spec.addOption(
-        OptionSpec.builder(name)
-            .paramLabel(label)
-            .type(List.class)
-            .auxiliaryTypes(String.class)
-            .description(description)
-            .build());
   }
 
   @SuppressWarnings("SystemConsoleNull") // JDK 25 returns null if there is no terminal

@@ -1,9 +1,9 @@
 package dev.sluice.cli.ipvsadm;
 
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.Subcommand;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -23,16 +23,12 @@ public final class IpvsadmHelpCommand implements Subcommand {
                 + " sluice's eBPF data plane is forwarding on this machine.");
     // Main passes the line to the ipvsadm parser, so only the help and completion use this
     // declaration.
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("0..*")
-            .arity("0..*")
-            .paramLabel("ARGUMENT")
-            .type(List.class)
-            .auxiliaryTypes(String.class)
-            .completionCandidates(IpvsadmCommand.longOptions())
-            .description("the options of ipvsadm, which 'sluice ipvsadm -h' lists")
-            .build());
+    Declare.argument(
+        spec,
+        "ARGUMENT",
+        "0..*",
+        "the options of ipvsadm, which 'sluice ipvsadm -h' lists",
+        IpvsadmCommand.longOptions());
   }
 
   @Override

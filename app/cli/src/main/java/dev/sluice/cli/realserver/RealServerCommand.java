@@ -2,6 +2,7 @@ package dev.sluice.cli.realserver;
 
 import dev.sluice.api.ExitCode;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.ProcessCommandLine;
 import dev.sluice.cli.command.Subcommand;
@@ -15,8 +16,6 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -40,50 +39,33 @@ public final class RealServerCommand implements Subcommand {
             "'script' changes nothing. It prints shell commands that set up a server for"
                 + " direct routing, now and at every boot. That server needs systemd, but not"
                 + " sluice.");
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("0")
-            .arity("1")
-            .required(true)
-            .paramLabel(String.join("|", ACTIONS))
-            .completionCandidates(ACTIONS)
-            .type(String.class)
-            .description("add the VIP, remove it, or print a setup script")
-            .build());
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("1..*")
-            .arity("1..*")
-            .required(true)
-            .paramLabel("VIP")
-            .type(List.class)
-            .auxiliaryTypes(String.class)
-            .description("IPv4 or IPv6 addresses")
-            .build());
-    flag(spec, "--tunnel", "also accept tunnelled packets (lb_kind TUN) on tunl0 and ip6tnl0");
-    spec.addOption(
-        OptionSpec.builder(TcpResetDropRule.OPTION)
-            .paramLabel("PORT")
-            .type(List.class)
-            .auxiliaryTypes(String.class)
-            .description(
-                "drop the TCP resets that this server sends while nothing listens on these"
-                    + " ports (such as 80,443), so that redispatch can send the clients to another"
-                    + " server; needs nft. The list replaces the previous list, and 'none' removes"
-                    + " only this rule")
-            .build());
-    flag(
+    Declare.argument(
+        spec,
+        String.join("|", ACTIONS),
+        "1",
+        "add the VIP, remove it, or print a setup script",
+        ACTIONS);
+    Declare.argument(spec, "VIP", "1..*", "IPv4 or IPv6 addresses");
+    Declare.flag(
+        spec, "--tunnel", "also accept tunnelled packets (lb_kind TUN) on tunl0 and ip6tnl0");
+    Declare.values(
+        spec,
+        TcpResetDropRule.OPTION,
+        "PORT",
+        "drop the TCP resets that this server sends while nothing listens on these"
+            + " ports (such as 80,443), so that redispatch can send the clients to another"
+            + " server; needs nft. The list replaces the previous list, and 'none' removes"
+            + " only this rule");
+    Declare.flag(
         spec,
         "--persist",
         "repeat the setup at every boot, with a systemd unit or an ifupdown hook");
-    spec.addOption(
-        OptionSpec.builder("--root")
-            .paramLabel("DIR")
-            .type(String.class)
-            .description(
-                "write only the files of --persist, into the image mounted at DIR; this"
-                    + " machine is not changed")
-            .build());
+    Declare.value(
+        spec,
+        "--root",
+        "DIR",
+        "write only the files of --persist, into the image mounted at DIR; this"
+            + " machine is not changed");
   }
 
   @Override
@@ -95,10 +77,6 @@ public final class RealServerCommand implements Subcommand {
         new Example(
             "Print the commands for a server that does not have sluice",
             "sluice realserver script 192.0.2.10"));
-  }
-
-  private static void flag(CommandSpec spec, String name, String description) {
-    spec.addOption(OptionSpec.builder(name).type(boolean.class).description(description).build());
   }
 
   @Override

@@ -7,6 +7,7 @@ import dev.sluice.api.rollout.RolloutAnswer;
 import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.command.InterruptionNotice;
 import dev.sluice.cli.command.OutputFormat;
@@ -27,7 +28,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -59,79 +59,55 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
 
   /** Declares {@code --all} and its options. */
   public static void declare(CommandSpec spec) {
-    spec.addOption(
-        OptionSpec.builder("--all")
-            .type(boolean.class)
-            .description("change every director of the cluster block, through ssh")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--ssh")
-            .paramLabel("COMMAND")
-            .type(String.class)
-            .description("with --all: use this instead of ssh, such as 'ssh -l admin -p 2222'")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--sudo")
-            .type(boolean.class)
-            .description("with --all: run sluice on the directors with 'sudo -n'")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--skip")
-            .paramLabel("NAME")
-            .type(List.class)
-            .auxiliaryTypes(String.class)
-            .description(
-                "with --all: leave out a site, or a director that is unreachable, stopped or has a full"
-                    + " disk, and keep every other safeguard; may be repeated")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--dry-run")
-            .type(boolean.class)
-            .description(
-                "with --all: only show each director's changes, the connections that would break,"
-                    + " the clients of removed services, and all refusals")
-            .build());
+    Declare.flag(spec, "--all", "change every director of the cluster block, through ssh");
+    Declare.value(
+        spec,
+        "--ssh",
+        "COMMAND",
+        "with --all: use this instead of ssh, such as 'ssh -l admin -p 2222'");
+    Declare.flag(spec, "--sudo", "with --all: run sluice on the directors with 'sudo -n'");
+    Declare.values(
+        spec,
+        "--skip",
+        "NAME",
+        "with --all: leave out a site, or a director that is unreachable, stopped or has a full"
+            + " disk, and keep every other safeguard; may be repeated");
+    Declare.flag(
+        spec,
+        "--dry-run",
+        "with --all: only show each director's changes, the connections that would break,"
+            + " the clients of removed services, and all refusals");
   }
 
   /**
    * Declares the options that only {@code apply} has, because lost clients do not stop a rollback.
    */
   public static void declareClientOptions(CommandSpec spec) {
-    spec.addOption(
-        OptionSpec.builder("--allow-loss")
-            .paramLabel("SERVICE")
-            .type(List.class)
-            .auxiliaryTypes(String.class)
-            .description(
-                "with --all: accept that this service, such as web or 192.0.2.10:80, loses its"
-                    + " clients or, if it is new, has no working server yet, and keep every other safeguard; may be repeated")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--watch")
-            .paramLabel("DURATION")
-            .type(String.class)
-            .description(
-                "with --all: keep the first site, or the only one, on trial for this much longer,"
-                    + " such as 2m")
-            .build());
+    Declare.values(
+        spec,
+        "--allow-loss",
+        "SERVICE",
+        "with --all: accept that this service, such as web or 192.0.2.10:80, loses its"
+            + " clients or, if it is new, has no working server yet, and keep every other safeguard; may be repeated");
+    Declare.value(
+        spec,
+        "--watch",
+        "DURATION",
+        "with --all: keep the first site, or the only one, on trial for this much longer,"
+            + " such as 2m");
   }
 
   /** Declares the options for the operator's files, which a rollback does not have. */
   public static void declareFileOptions(CommandSpec spec) {
-    spec.addOption(
-        OptionSpec.builder("--allow-undo")
-            .type(boolean.class)
-            .description(
-                "accept that the file undoes a later change, and keep every other safeguard")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--copy")
-            .paramLabel("FILE")
-            .type(List.class)
-            .auxiliaryTypes(String.class)
-            .description(
-                "with --all: copy this script, certificate, key, token or list to every director, even if it differs there; may be repeated")
-            .build());
+    Declare.flag(
+        spec,
+        "--allow-undo",
+        "accept that the file undoes a later change, and keep every other safeguard");
+    Declare.values(
+        spec,
+        "--copy",
+        "FILE",
+        "with --all: copy this script, certificate, key, token or list to every director, even if it differs there; may be repeated");
   }
 
   /**

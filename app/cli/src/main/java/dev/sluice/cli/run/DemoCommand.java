@@ -2,6 +2,7 @@ package dev.sluice.cli.run;
 
 import dev.sluice.cli.command.BuildVersion;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.lab.DemoLauncher;
@@ -9,8 +10,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -28,29 +27,20 @@ public final class DemoCommand implements Subcommand {
             "The demo needs root, and removes everything that it creates. With -o json, it"
                 + " prints a report that contains no name or address of this machine.")
         .footer("The exit status is 0 only if every step has succeeded.");
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("0")
-            .arity("0..1")
-            .paramLabel(String.join("|", DemoLauncher.SCENARIOS))
-            .completionCandidates(DemoLauncher.SCENARIOS)
-            .type(String.class)
-            .description(
-                "run another scenario: two nginx proxies that share a VIP, two sites that fail"
-                    + " over to each other behind BIRD routers, or a Kubernetes cluster")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--hold")
-            .type(boolean.class)
-            .description("only build the network, print how to enter it, and wait for Ctrl-C")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--web")
-            .type(boolean.class)
-            .description(
-                "show the demo on the dashboard, which only the default scenario can do; with"
-                    + " --hold, the network stays up")
-            .build());
+    Declare.argument(
+        spec,
+        String.join("|", DemoLauncher.SCENARIOS),
+        "0..1",
+        "run another scenario: two nginx proxies that share a VIP, two sites that fail"
+            + " over to each other behind BIRD routers, or a Kubernetes cluster",
+        DemoLauncher.SCENARIOS);
+    Declare.flag(
+        spec, "--hold", "only build the network, print how to enter it, and wait for Ctrl-C");
+    Declare.flag(
+        spec,
+        "--web",
+        "show the demo on the dashboard, which only the default scenario can do; with"
+            + " --hold, the network stays up");
     OutputFormat.declare(spec);
   }
 

@@ -1,5 +1,6 @@
 package dev.sluice.cli.run;
 
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.daemon.process.RunOptions;
@@ -30,40 +31,40 @@ public final class RunCommand implements Subcommand {
         .footer(
             "The exit status is 3 if a conflicting daemon is running. The message names"
                 + " that daemon.");
-    stringOption(
+    Declare.value(
         spec,
-        "the configuration file, which may be an unmodified keepalived.conf",
-        "FILE",
         "-f",
-        "--use-file");
-    stringOption(
+        "--use-file",
+        "FILE",
+        "the configuration file, which may be an unmodified keepalived.conf");
+    Declare.value(
         spec,
+        "--plane",
+        "KIND",
         "the data plane: auto, xdp (eBPF), ipvs or none (default: the file's lvs_plane,"
             + " or else auto, which uses eBPF and falls back to IPVS if eBPF is missing, too"
-            + " old or forbidden)",
-        "KIND",
-        "--plane");
-    stringOption(
+            + " old or forbidden)");
+    Declare.value(
         spec,
-        "where the eBPF programs attach: auto, native, generic or tc (default: auto,"
-            + " which is tc except on the interfaces of native_xdp)",
+        "--xdp-mode",
         "MODE",
-        "--xdp-mode");
-    stringOption(spec, "error, warning, info or debug (default: info)", "LEVEL", "--log-level");
+        "where the eBPF programs attach: auto, native, generic or tc (default: auto,"
+            + " which is tc except on the interfaces of native_xdp)");
+    Declare.value(spec, "--log-level", "LEVEL", "error, warning, info or debug (default: info)");
     flag(spec, "keep forwarding in the kernel after the daemon stops", "--keep-plane");
-    stringOption(
-        spec, "pid file (default: sluice.pid in the runtime directory)", "FILE", "-p", "--pid");
-    stringOption(
+    Declare.value(
+        spec, "-p", "--pid", "FILE", "pid file (default: sluice.pid in the runtime directory)");
+    Declare.value(
         spec,
-        "the ID that '@id ...' lines are compared with (default: the short host name)",
-        "ID",
         "-i",
-        "--config-id");
-    stringOption(
+        "--config-id",
+        "ID",
+        "the ID that '@id ...' lines are compared with (default: the short host name)");
+    Declare.value(
         spec,
-        "serve HTTP at this address, such as 127.0.0.1:9180, as the api block does",
+        "--api",
         "ADDRESS:PORT",
-        "--api");
+        "serve HTTP at this address, such as 127.0.0.1:9180, as the api block does");
     flag(spec, "run only VRRP", "-P", "--vrrp");
     flag(spec, "run only virtual servers and health checks", "-C", "--check");
     flag(spec, "log details; given twice, the same as --log-level debug", "-D", "--log-detail");
@@ -78,16 +79,6 @@ public final class RunCommand implements Subcommand {
     return List.of(
         new Example(
             "Run the daemon with a configuration file", "sluice run -f /etc/sluice/sluice.conf"));
-  }
-
-  private static void stringOption(
-      CommandSpec spec, String description, String label, String... names) {
-    spec.addOption(
-        OptionSpec.builder(names)
-            .type(String.class)
-            .paramLabel(label)
-            .description(description)
-            .build());
   }
 
   private static void flag(CommandSpec spec, String description, String... names) {

@@ -2,6 +2,7 @@ package dev.sluice.cli.security;
 
 import dev.sluice.api.ExitCode;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.sync.key.KeyFileException;
@@ -9,8 +10,6 @@ import dev.sluice.sync.key.KeyRotation;
 import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -39,22 +38,9 @@ public final class SyncKeyCommand implements Subcommand {
         .footer(
             "The file is in PKCS #12 format with the password 'sluice', so only its file"
                 + " mode protects it.");
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("0")
-            .arity("1")
-            .required(true)
-            .paramLabel("FILE")
-            .type(String.class)
-            .description("the key file, such as /etc/sluice/sync.key")
-            .build());
-    spec.addOption(
-        OptionSpec.builder(ADD)
-            .type(boolean.class)
-            .description("add a new key and keep the old one")
-            .build());
-    spec.addOption(
-        OptionSpec.builder(DROP_OLD).type(boolean.class).description("remove the old key").build());
+    Declare.argument(spec, "FILE", "1", "the key file, such as /etc/sluice/sync.key");
+    Declare.flag(spec, ADD, "add a new key and keep the old one");
+    Declare.flag(spec, DROP_OLD, "remove the old key");
   }
 
   @Override

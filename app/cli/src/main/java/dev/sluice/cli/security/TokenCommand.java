@@ -4,6 +4,7 @@ import dev.sluice.api.ExitCode;
 import dev.sluice.api.token.Token;
 import dev.sluice.api.token.TokenStore;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.cli.status.StatusJsonSelector;
@@ -19,8 +20,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -44,29 +43,10 @@ public final class TokenCommand implements Subcommand {
                 + " Bearer TOKEN'. A token is valid from its creation until it is revoked; no"
                 + " reload is needed.",
             "'create' prints the token once; the daemon stores only its hash.");
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("0")
-            .arity("1")
-            .required(true)
-            .paramLabel(String.join("|", ACTIONS))
-            .completionCandidates(ACTIONS)
-            .type(String.class)
-            .description("create a token, list all, or revoke one")
-            .build());
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("1")
-            .arity("0..1")
-            .paramLabel("NAME")
-            .type(String.class)
-            .description("the token's name, such as grafana")
-            .build());
-    spec.addOption(
-        OptionSpec.builder(ADMIN)
-            .type(boolean.class)
-            .description("with create: also allow changes (default: read-only)")
-            .build());
+    Declare.argument(
+        spec, String.join("|", ACTIONS), "1", "create a token, list all, or revoke one", ACTIONS);
+    Declare.argument(spec, "NAME", "0..1", "the token's name, such as grafana");
+    Declare.flag(spec, ADMIN, "with create: also allow changes (default: read-only)");
     OutputFormat.declare(spec);
   }
 

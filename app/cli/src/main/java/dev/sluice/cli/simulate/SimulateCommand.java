@@ -1,6 +1,7 @@
 package dev.sluice.cli.simulate;
 
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
@@ -10,7 +11,6 @@ import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -68,15 +68,11 @@ public final class SimulateCommand implements Subcommand {
                 + " the end, or if an outage lasts longer than the detection time although a"
                 + " director could serve the clients. Broken connections do not change the exit"
                 + " status.");
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("0..*")
-            .arity("0..*")
-            .paramLabel("FILE")
-            .type(List.class)
-            .auxiliaryTypes(String.class)
-            .description("one file with a cluster block, or the keepalived.conf of each router")
-            .build());
+    Declare.argument(
+        spec,
+        "FILE",
+        "0..*",
+        "one file with a cluster block, or the keepalived.conf of each router");
     repeatableOption(
         spec, "--kill", "ROUTER@TIME", "the router loses power, and sends no last advert (a@5s)");
     repeatableOption(
@@ -96,11 +92,10 @@ public final class SimulateCommand implements Subcommand {
         "--priority",
         "ROUTER:INSTANCE:CHANGE@TIME",
         "a tracker adds CHANGE to the priority (a:VI_1:-20@4s)");
-    spec.addOption(
-        OptionSpec.builder("--announced")
-            .description(
-                "simulate announced addresses instead of VRRP; the next five options imply it")
-            .build());
+    Declare.flag(
+        spec,
+        "--announced",
+        "simulate announced addresses instead of VRRP; the next five options imply it");
     repeatableOption(
         spec,
         "--crash",
@@ -117,14 +112,15 @@ public final class SimulateCommand implements Subcommand {
         "ROUTER@TIME..TIME",
         "the director or site is drained, as by 'drain director --force' or 'drain site"
             + " NAME --force'");
-    option(
+    Declare.value(
         spec, "--detect", "TIME", "time until routers detect a silent director (default: 300ms)");
-    option(spec, "--runs", "NUMBER", "number of runs with random faults, starting at --seed");
+    Declare.value(
+        spec, "--runs", "NUMBER", "number of runs with random faults, starting at --seed");
     repeatableOption(spec, "--address", "ROUTER=ADDRESS", "the address a router sends from");
-    option(spec, "--loss", "SHARE", "share of adverts that are lost (default: 0%%)");
-    option(spec, "--delay", "TIME", "network delay of adverts (default: 1ms)");
-    option(spec, "--until", "TIME", "end of the simulation (default: when all has settled)");
-    option(spec, "--seed", "NUMBER", "random seed for packet loss (default: 1)");
+    Declare.value(spec, "--loss", "SHARE", "share of adverts that are lost (default: 0%%)");
+    Declare.value(spec, "--delay", "TIME", "network delay of adverts (default: 1ms)");
+    Declare.value(spec, "--until", "TIME", "end of the simulation (default: when all has settled)");
+    Declare.value(spec, "--seed", "NUMBER", "random seed for packet loss (default: 1)");
     OutputFormat.declare(spec);
   }
 
@@ -149,15 +145,6 @@ public final class SimulateCommand implements Subcommand {
             .arity("1")
             .type(List.class)
             .auxiliaryTypes(String.class)
-            .description(description)
-            .build());
-  }
-
-  private static void option(CommandSpec spec, String name, String label, String description) {
-    spec.addOption(
-        OptionSpec.builder(name)
-            .paramLabel(label)
-            .type(String.class)
             .description(description)
             .build());
   }

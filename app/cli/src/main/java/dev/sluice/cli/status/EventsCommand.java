@@ -8,6 +8,7 @@ import dev.sluice.api.event.EventQuestion;
 import dev.sluice.api.request.Request;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
@@ -21,7 +22,6 @@ import java.util.Locale;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -46,16 +46,13 @@ public final class EventsCommand implements Subcommand {
     spec.usageMessage()
         .description(
             "Prints the stored events, including those from before a restart or reboot, and then follows new ones.");
-    spec.addOption(
-        OptionSpec.builder("--since")
-            .type(String.class)
-            .paramLabel("AGE|ID")
-            .description(
-                "show only events newer than AGE, such as 30m, 12h or 7d, or events after this"
-                    + " ID; -o wide shows the IDs")
-            .build());
-    spec.addOption(
-        OptionSpec.builder("--no-wait").description("print the stored events and exit").build());
+    Declare.value(
+        spec,
+        "--since",
+        "AGE|ID",
+        "show only events newer than AGE, such as 30m, 12h or 7d, or events after this"
+            + " ID; -o wide shows the IDs");
+    Declare.flag(spec, "--no-wait", "print the stored events and exit");
     OutputFormat.declare(spec);
   }
 

@@ -4,6 +4,7 @@ import dev.sluice.api.override.BlockList;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.ObjectKindAlias;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
@@ -15,7 +16,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -58,17 +58,7 @@ public final class GetCommand implements Subcommand {
   @Override
   public void declare(CommandSpec spec) {
     spec.usageMessage().description("Lists the running daemon's objects of one or more kinds.");
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index("0..*")
-            .arity("1..*")
-            .required(true)
-            .paramLabel("OBJECT")
-            .type(List.class)
-            .auxiliaryTypes(String.class)
-            .completionCandidates(OBJECTS)
-            .description(ObjectKindAlias.describe(OBJECTS))
-            .build());
+    Declare.argument(spec, "OBJECT", "1..*", ObjectKindAlias.describe(OBJECTS), OBJECTS);
     OutputFormat.declare(spec);
     WatchLoop.declare(spec);
   }

@@ -3,9 +3,9 @@ package dev.sluice.cli.status;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.request.Request;
 import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.Subcommand;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -19,12 +19,11 @@ public final class MetricsCommand implements Subcommand {
   public void declare(CommandSpec spec) {
     spec.usageMessage()
         .description("Prints the running daemon's metrics in the Prometheus text format.");
-    spec.addOption(
-        OptionSpec.builder(EXPORTER_NAMES)
-            .description(
-                "also use the metric names of keepalived-exporter, keepalived_exporter and"
-                    + " node_exporter's IPVS collector, for existing dashboards")
-            .build());
+    Declare.flag(
+        spec,
+        EXPORTER_NAMES,
+        "also use the metric names of keepalived-exporter, keepalived_exporter and"
+            + " node_exporter's IPVS collector, for existing dashboards");
   }
 
   @Override

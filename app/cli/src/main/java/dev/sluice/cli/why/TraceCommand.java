@@ -7,6 +7,7 @@ import dev.sluice.api.trace.TraceAnswer;
 import dev.sluice.api.trace.TraceQuestion;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.linux.ObjectNames;
@@ -18,7 +19,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -42,20 +42,20 @@ public final class TraceCommand implements Subcommand {
             "tcpdump sees forwarded packets if the data plane is attached at tc, but not at"
                 + " XDP. --pcap captures packets in both cases, in the form in which they"
                 + " arrived.");
-    option(
+    Declare.value(
         spec,
+        "--host",
         "ADDRESS",
-        "show only packets from or to this address, name or network (ADDRESS/LENGTH)",
-        "--host");
-    option(spec, "PORT", "show only packets from or to this port", "--port");
-    option(spec, "PACKETS", "stop after this number of packets", "-c", "--count");
-    option(spec, "SECONDS", "stop after this number of seconds", "-t", "--seconds");
-    option(
+        "show only packets from or to this address, name or network (ADDRESS/LENGTH)");
+    Declare.value(spec, "--port", "PORT", "show only packets from or to this port");
+    Declare.value(spec, "-c", "--count", "PACKETS", "stop after this number of packets");
+    Declare.value(spec, "-t", "--seconds", "SECONDS", "stop after this number of seconds");
+    Declare.value(
         spec,
+        "--pcap",
         "FILE",
         "write the packets to FILE as pcapng, with the verdicts as comments; - means"
-            + " standard output",
-        "--pcap");
+            + " standard output");
     OutputFormat.declare(spec);
   }
 
@@ -68,11 +68,6 @@ public final class TraceCommand implements Subcommand {
         new Example(
             "Capture port 443 for Wireshark",
             "sluice trace --port 443 --seconds 10 --pcap /tmp/https.pcapng"));
-  }
-
-  private static void option(CommandSpec spec, String label, String what, String... names) {
-    spec.addOption(
-        OptionSpec.builder(names).type(String.class).paramLabel(label).description(what).build());
   }
 
   @Override

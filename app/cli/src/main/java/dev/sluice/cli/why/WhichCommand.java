@@ -8,13 +8,12 @@ import dev.sluice.api.trace.WhichQuestion;
 import dev.sluice.api.why.WhyService;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.linux.ObjectNames;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -32,18 +31,19 @@ public final class WhichCommand implements Subcommand {
                 + " plane, and changes nothing. Without the client's port, it assumes a new"
                 + " connection.")
         .footer("The exit status is 3 if this director would not forward the client's packets.");
-    positional(
+    Declare.argument(
         spec,
-        "0",
         "CLIENT[:PORT]",
-        "the client's address, such as 198.51.100.7 or [2001:db8::7]:51000");
-    positional(
-        spec,
         "1",
+        "the client's address, such as 198.51.100.7 or [2001:db8::7]:51000");
+    Declare.argument(
+        spec,
         "VIP:PORT",
+        "1",
         "the service's address, optionally with /udp, or the service's name");
-    option(spec, "PROTOCOL", "tcp, udp or sctp (default: the protocol of the service)", "--proto");
-    option(spec, "DEVICE", "the incoming interface, if firewall marks depend on it", "--in");
+    Declare.value(
+        spec, "--proto", "PROTOCOL", "tcp, udp or sctp (default: the protocol of the service)");
+    Declare.value(spec, "--in", "DEVICE", "the incoming interface, if firewall marks depend on it");
     OutputFormat.declare(spec);
   }
 
@@ -53,23 +53,6 @@ public final class WhichCommand implements Subcommand {
         new Example(
             "Show the server for a client's next connection",
             "sluice which 198.51.100.7 192.0.2.10:80"));
-  }
-
-  private static void positional(CommandSpec spec, String index, String label, String text) {
-    spec.addPositional(
-        PositionalParamSpec.builder()
-            .index(index)
-            .arity("1")
-            .required(true)
-            .paramLabel(label)
-            .type(String.class)
-            .description(text)
-            .build());
-  }
-
-  private static void option(CommandSpec spec, String label, String what, String name) {
-    spec.addOption(
-        OptionSpec.builder(name).type(String.class).paramLabel(label).description(what).build());
   }
 
   @Override

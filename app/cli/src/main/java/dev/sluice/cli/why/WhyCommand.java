@@ -15,6 +15,7 @@ import dev.sluice.api.why.WhyAnswer;
 import dev.sluice.api.why.WhyReal;
 import dev.sluice.api.why.WhyService;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.ObjectKindAlias;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
@@ -28,7 +29,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -55,11 +55,8 @@ public final class WhyCommand implements Subcommand {
                 + " each health check, and the server's history.",
             "For a service, it shows whether clients are served. If they are not, it shows"
                 + " the evidence and the fix.");
-    spec.addPositional(
-        positional("0", "KIND", ObjectKindAlias.describe(KINDS))
-            .completionCandidates(KINDS)
-            .build());
-    spec.addPositional(positional("1", "NAME", "the object's name or address").build());
+    Declare.argument(spec, "KIND", "1", ObjectKindAlias.describe(KINDS), KINDS);
+    Declare.argument(spec, "NAME", "1", "the object's name or address");
     OutputFormat.declare(spec);
     WatchLoop.declare(spec);
   }
@@ -72,16 +69,6 @@ public final class WhyCommand implements Subcommand {
         new Example(
             "Find out whether the clients of a service are served",
             "sluice why service 192.0.2.10:80"));
-  }
-
-  private static PositionalParamSpec.Builder positional(String index, String label, String text) {
-    return PositionalParamSpec.builder()
-        .index(index)
-        .arity("1")
-        .required(true)
-        .paramLabel(label)
-        .type(String.class)
-        .description(text);
   }
 
   @Override
