@@ -2,12 +2,10 @@ package dev.sluice.vrrp.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.config.model.vrrp.Authentication;
 import dev.sluice.linux.testing.TestNet;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpState;
-import dev.sluice.vrrp.driver.TestRouter.Conf;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,24 +26,19 @@ class KeepalivedTest {
     V3_UNICAST,
     V3_IPV6;
 
-    Conf ours(int priority) {
-      return switch (this) {
-        case V2 -> Conf.of(priority).version(2);
-        case V2_PASS ->
-            Conf.of(priority).version(2).authentication(new Authentication.Pass("s3cret12"));
-        case V3 -> Conf.of(priority);
-        case V2_AH ->
-            Conf.of(priority).version(2).authentication(new Authentication.Ah("s3cret12"));
-        case V3_UNICAST -> Conf.of(priority).peer("10.77.0.2");
-        case V3_IPV6 -> Conf.of(priority).vips("fe80::100", "fd77::100");
-      };
-    }
-
     String vip() {
       return this == V3_IPV6 ? "fd77::100" : VIP;
     }
 
+    String ours(int priority) {
+      return text(priority, "10.77.0.2");
+    }
+
     String theirs(int priority) {
+      return text(priority, "10.77.0.1");
+    }
+
+    private String text(int priority, String peer) {
       return switch (this) {
         case V2 -> conf(2, priority, "");
         case V2_PASS ->
@@ -54,7 +47,7 @@ class KeepalivedTest {
         case V2_AH ->
             conf(2, priority, "authentication {\n auth_type AH\n auth_pass s3cret12\n }\n");
         case V3_IPV6 -> conf(3, priority, "").replace("10.77.0.100", "fe80::100/64\nfd77::100/64");
-        case V3_UNICAST -> conf(3, priority, "unicast_peer {\n 10.77.0.1\n }\n");
+        case V3_UNICAST -> conf(3, priority, "unicast_peer {\n " + peer + "\n }\n");
       };
     }
   }
@@ -164,14 +157,14 @@ class KeepalivedTest {
   }
 
   @Test
-  void anotherPasswordIsIgnoredByBoth() {
+  void anotherPasswordIsIgnoredByBothUntilAReloadCorrectsIt() {
     Keepalived.assumePresent();
     try (TestNet net = new TestNet()) {
       String ourHost = net.host(1);
       String theirHost = net.host(2);
       try (TestRouter router = new TestRouter(ourHost);
           Keepalived peer = new Keepalived(theirHost, Dialect.V2_PASS.theirs(150))) {
-        router.apply(Conf.of(100).version(2).authentication(new Authentication.Pass("other")));
+        router.apply(Dialect.V2_PASS.ours(100).replace("s3cret12", "other"));
         router.await(VrrpState.MASTER);
         TestNet.await("keepalived is master too", () -> TestNet.has(theirHost, VIP), peer::log);
         // keepalived 2.2.7 sends a first advert and then falls silent: each advert that it refuses
@@ -184,6 +177,9 @@ class KeepalivedTest {
             "keepalived refuses ours", () -> peer.log().contains("invalid passwd"), peer::log);
         assertThat(TestNet.has(theirHost, VIP)).isTrue();
         assertThat(router.state()).isEqualTo(VrrpState.MASTER);
+
+        router.apply(Dialect.V2_PASS.ours(100));
+        router.await(VrrpState.BACKUP);
       }
     }
   }

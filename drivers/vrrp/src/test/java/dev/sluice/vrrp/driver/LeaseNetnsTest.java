@@ -127,6 +127,24 @@ class LeaseNetnsTest {
     }
   }
 
+  /** The lease on a leftover address shows that there is a peer, even if that is silent now. */
+  @Test
+  void aRouterThatRestartsAloneRenewsTheLeaseOfItsPredecessor() {
+    try (TestNet net = new TestNet()) {
+      String host = net.host(1);
+      TestNet.all(
+          host, "address add " + VIP + "/24 dev eth0 label eth0:v valid_lft 600 preferred_lft 600");
+      try (TestRouter one = new TestRouter(host)) {
+        one.apply(conf(150, "")).await(VrrpState.MASTER);
+
+        TestNet.await(
+            "the configured lease",
+            () -> addresses(host).matches("(?s).*dynamic eth0:v\\s+valid_lft [12]sec.*"),
+            () -> addresses(host));
+      }
+    }
+  }
+
   @Test
   void withoutALeaseTheyStay() {
     try (TestNet net = new TestNet();

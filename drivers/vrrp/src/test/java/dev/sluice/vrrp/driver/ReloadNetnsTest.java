@@ -76,6 +76,31 @@ class ReloadNetnsTest {
   }
 
   @Test
+  void aMasterAnnouncesAnAddedAddressAndRemovesOneWithoutResigning() {
+    try (TestNet net = new TestNet();
+        TestRouter one = new TestRouter(net.host(1))) {
+      String before = instance("A", 1, "garp_master_delay 0\ngarp_master_repeat 2");
+      one.apply(before).await(VrrpState.MASTER);
+      TestNet.await(
+          "the announcements of the takeover",
+          () -> one.counter(VrrpCounter.ARP_SENT) == 2,
+          one::instance);
+
+      one.apply(before.replace("10.77.0.101/24", "10.77.0.101/24\n10.77.0.102/24"));
+      TestNet.await(
+          "the announcements of the added address",
+          () -> one.counter(VrrpCounter.ARP_SENT) == 4,
+          one::instance);
+      assertThat(one.has("10.77.0.102")).isTrue();
+
+      one.apply(before);
+      assertThat(one.has("10.77.0.102")).isFalse();
+      assertThat(one.has("10.77.0.101")).isTrue();
+      assertThat(one.counter(VrrpCounter.PRIORITY_ZERO_SENT)).isZero();
+    }
+  }
+
+  @Test
   void anotherNameChangesNothingButTheName() {
     try (TestNet net = new TestNet();
         TestRouter one = new TestRouter(net.host(1))) {

@@ -176,6 +176,24 @@ class RestartNetnsTest {
     }
   }
 
+  @Test
+  void aMasterWhoseAddressIsGoneStartsAsBackup() {
+    String now = conf("10", 150, "");
+    try (TestNet net = new TestNet()) {
+      String host = net.host(1);
+      try (KilledDriver killed = new KilledDriver(host).spoke(now, 150, LONG)) {
+        TestNet.ip("-n", host, "address", "delete", "10.77.0.100/24", "dev", "eth0");
+        try (TestRouter one = new TestRouter(host, killed.file)) {
+          one.apply(now);
+
+          assertThat(resumed(one)).isFalse();
+          assertThat(one.state()).isEqualTo(VrrpState.BACKUP);
+          assertThat(one.has("10.77.0.100")).isFalse();
+        }
+      }
+    }
+  }
+
   /** The file has another interval than the adverts that the peers heard. */
   @Test
   void thePeersTimeoutAppliesNotTheNewInterval() {
