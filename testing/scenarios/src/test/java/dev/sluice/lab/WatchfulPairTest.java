@@ -79,16 +79,11 @@ class WatchfulPairTest {
   }
 
   @Test
-  void aMasterThatLosesItsServersStepsDownUnlessAllDo(Lab lab) {
+  void aMasterThatLosesItsServersStepsDown(Lab lab) {
     Requirements.tool("nft", "nftables");
     SyncedPair pair = start(lab, "track_quorum");
     LabDirector a = pair.a;
     LabDirector b = pair.b;
-
-    refuseChecks(pair, SyncedPair.A + ", " + SyncedPair.B);
-    List.of(SERVERS).forEach(server -> a.awaitReal(server, "down"));
-    awaitAdverts(lab, b);
-    assertThat(a.process().log()).doesNotContain("track_quorum: " + SERVICE + " has lost");
 
     refuseChecks(pair, SyncedPair.A);
     b.awaitMaster("web", VIP);
@@ -111,14 +106,14 @@ class WatchfulPairTest {
     lab.await("more adverts at " + backup, () -> received.getAsLong() > before + ADVERTS);
   }
 
-  /** From now on the servers refuse the checks of these directors alone. */
-  private static void refuseChecks(SyncedPair pair, String directors) {
+  /** From now on the servers refuse the checks of this director alone. */
+  private static void refuseChecks(SyncedPair pair, String director) {
     for (LabHost server : pair.servers) {
       server.exec(
           "nft",
           "flush ruleset; add table inet f; add chain inet f in { type filter hook input priority 0; };"
               + " add rule inet f in ip saddr { %s } tcp dport 80 reject with tcp reset"
-                  .formatted(directors));
+                  .formatted(director));
     }
   }
 

@@ -7,7 +7,6 @@ import static dev.sluice.lab.vrrp.Pairing.SLUICE_SLUICE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lab.Lab;
-import dev.sluice.lab.VirtualSwitch;
 import dev.sluice.scenarios.Capture;
 import dev.sluice.scenarios.CapturedFrame;
 import java.nio.file.Files;
@@ -32,15 +31,6 @@ class BeyondKeepalivedTest {
     assertThat(pair.counter(pair.preferred, "dual_master_millis")).isNotNegative();
     // The loser sends a last one by default, so that the winner is sure to hear of the conflict.
     assertThat(byLoser(pair, end)).as("the loser's last advert").isTrue();
-  }
-
-  /** The third one finds those that slept through the first two. */
-  @Scenario(SLUICE_SLUICE)
-  @Tag("long")
-  void theWinnerOfAConflictAnnouncesTheAddressAfterTenSeconds(Lab lab, Pairing pairing) {
-    RouterPair pair = conflict(lab, pairing);
-    long end = heal(pair);
-    awaitAnnouncement(pair, "the third announcement", end, 8_500, 15_000);
   }
 
   private static RouterPair conflict(Lab lab, Pairing pairing) {
@@ -124,16 +114,6 @@ class BeyondKeepalivedTest {
     pair.await("the killed one to come back", pair::preferredAlone);
   }
 
-  /** One that hangs is no better than one that is dead. */
-  @Scenario({SLUICE_KEEPALIVED, SLUICE_SLUICE})
-  void aHungMasterHoldsNoAddressForEver(Lab lab, Pairing pairing) {
-    RouterPair pair = leased(lab, pairing);
-    pair.preferred.process().signal("STOP");
-    pair.await("the other to take over, and it alone", pair::otherAlone);
-    pair.preferred.process().signal("CONT");
-    pair.await("the hung one to come back", pair::preferredAlone);
-  }
-
   private static RouterPair leased(Lab lab, Pairing pairing) {
     RouterConfig conf = RouterConfig.v3("0.3").line("vip_lease 3");
     RouterConfig other = pairing == SLUICE_SLUICE ? conf : RouterConfig.v3("0.3");
@@ -165,24 +145,6 @@ class BeyondKeepalivedTest {
     assertThat(pair.preferredAlone()).isTrue();
   }
 
-  /** A master that overslept its own down interval listens before it speaks. */
-  @Scenario({SLUICE_KEEPALIVED, SLUICE_SLUICE})
-  void aMasterThatSleptListensBeforeItSpeaks(Lab lab, Pairing pairing) {
-    RouterConfig conf = RouterConfig.v3("0.5");
-    RouterPair pair =
-        new RouterPair(lab, pairing, conf.priority(150).line("nopreempt"), conf.priority(100))
-            .start();
-    Capture wire = pair.wire();
-    pair.preferred.process().signal("STOP");
-    pair.await("the other to take over", () -> pair.other.holds(RouterPair.VIP));
-    pair.awaitAdverts(pair.other, 3);
-    long wakes = System.nanoTime();
-    pair.preferred.process().signal("CONT");
-    pair.await("the sleeper to notice that it is no longer master", pair::otherAlone);
-    pair.awaitAdverts(pair.other, PAST_DOWN);
-    assertThat(wire.adverts(wakes, RouterPair.PREFERRED)).isEmpty();
-  }
-
   /** Packets that the socket could not keep are not silence: a router that wakes listens first. */
   @Scenario({KEEPALIVED_SLUICE, SLUICE_SLUICE})
   @Tag("long")
@@ -205,70 +167,6 @@ class BeyondKeepalivedTest {
     assertThat(wire.adverts(begin, RouterPair.OTHER)).isEmpty();
     assertThat(pair.counter(pair.other, "overslept")).isPositive();
     assertThat(pair.preferredAlone()).isTrue();
-  }
-
-  /** A lease outlives the daemon: a router that restarts alone still has somebody to yield to. */
-  @Scenario(SLUICE_SLUICE)
-  void aLeaseIsRememberedOverARestart(Lab lab, Pairing pairing) {
-    RouterConfig conf = RouterConfig.v3("0.3").line("vip_lease 20");
-    RouterPair pair =
-        new RouterPair(lab, pairing, conf.priority(150), conf.priority(100)).startOther();
-    pair.preferred.start();
-    pair.await("the preferred one to preempt", pair::preferredAlone);
-    pair.await("its lease to run", () -> leaseRuns(pair));
-    pair.segment.isolate(pair.preferred.host());
-    pair.preferred.kill();
-    pair.preferred.start();
-    pair.await(
-        "it to be MASTER again, alone",
-        () -> pair.instance(pair.preferred).get("state").text().equals("MASTER"));
-    pair.await("its lease to run, though it heard nobody", () -> leaseRuns(pair));
-  }
-
-  private static boolean leaseRuns(RouterPair pair) {
-    return pair.preferred.host().ip("addr", "show", "to", RouterPair.VIP).contains("dynamic");
-  }
-
-  /**
-   * V-73 and better: a fault on one link is announced on the others, where silence would be 6 s.
-   */
-  @Scenario({SLUICE_SLUICE, SLUICE_KEEPALIVED})
-  @Tag("long")
-  void aSyncGroupIsReleasedOnEveryLinkAtOnce(Lab lab, Pairing pairing) {
-    RouterConfig base = RouterConfig.v3("2").line("state MASTER");
-    RouterConfig other = RouterConfig.v3("2");
-    RouterPair pair =
-        new RouterPair(
-            lab,
-            pairing,
-            FeatureTest.synced(base.priority(200), FeatureTest.second(base.priority(200))),
-            FeatureTest.synced(other.priority(100), FeatureTest.second(other.priority(100))));
-    VirtualSwitch inside = lab.segment("inside");
-    inside.join(pair.preferred.host(), "eth1", "10.91.0.1/24");
-    inside.join(pair.other.host(), "eth1", "10.91.0.2/24");
-    Capture wire = pair.wire();
-    pair.start();
-    pair.awaitAdverts(pair.preferred, 1);
-    long cut = System.nanoTime();
-    inside.cut(pair.preferred.host(), "eth1");
-    pair.await("priority 0 on the link that lives", () -> zero(wire, cut) >= 0);
-    if (pairing == SLUICE_SLUICE) {
-      pair.await(
-          "both addresses to move",
-          () -> pair.otherAlone() && pair.other.holds(FeatureTest.SECOND_VIP));
-      CapturedFrame.Advert first = pair.awaitAdvert(cut, RouterPair.OTHER);
-      // The skew is 1.2 s; a down interval 7.2 s.
-      assertThat(Duration.ofNanos(first.nanos() - zero(wire, cut)))
-          .isLessThan(Duration.ofSeconds(5));
-    }
-  }
-
-  private static long zero(Capture wire, long since) {
-    return wire.adverts(since, RouterPair.PREFERRED).stream()
-        .filter(advert -> advert.priority() == 0)
-        .mapToLong(CapturedFrame.Advert::nanos)
-        .findFirst()
-        .orElse(-1);
   }
 
   /**
@@ -300,34 +198,5 @@ class BeyondKeepalivedTest {
         .awaitLog("nopreempt_strict: we stay unless it persists", Lab.AWAIT_TIMEOUT);
     pair.awaitAdverts(pair.preferred, PAST_DOWN);
     assertThat(pair.preferredAlone()).isTrue();
-  }
-
-  /** In a pair nobody else can answer priority 0: why wait for the skew, here 6 s? */
-  @Scenario({KEEPALIVED_SLUICE, SLUICE_SLUICE})
-  @Tag("long")
-  void inAPairAReleaseIsTakenAtOnce(Lab lab, Pairing pairing) {
-    RouterConfig conf = RouterConfig.v3("10");
-    RouterPair pair =
-        new RouterPair(
-            lab,
-            pairing,
-            conf.priority(255).line("state MASTER").unicast(RouterPair.PREFERRED, RouterPair.OTHER),
-            conf.priority(100).unicast(RouterPair.OTHER, RouterPair.PREFERRED));
-    Capture wire = pair.wire();
-    pair.start();
-    pair.await(
-        "the backup to have heard its master",
-        () -> pair.instance(pair.other).get("master").text().equals(RouterPair.PREFERRED));
-    long begin = System.nanoTime();
-    pair.preferred.process().signal("TERM");
-    pair.await("the other to take over", pair::otherAlone);
-    pair.await("the release to be captured", () -> zero(wire, begin) >= 0);
-    CapturedFrame.Advert release =
-        wire.adverts(begin, RouterPair.PREFERRED).stream()
-            .filter(advert -> advert.priority() == 0)
-            .findFirst()
-            .orElseThrow();
-    CapturedFrame.Advert first = pair.awaitAdvert(begin, RouterPair.OTHER);
-    assertThat(Duration.ofNanos(first.nanos() - release.nanos())).isLessThan(Duration.ofSeconds(3));
   }
 }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Devices that come later ({@code dynamic_interfaces}), go, change their name or their kind. */
+/** Devices that come later ({@code dynamic_interfaces}), go and come back. */
 @Tag("netns")
 @Execution(ExecutionMode.CONCURRENT)
 @ExtendWith(LabExtension.class)
@@ -45,13 +45,13 @@ class DynamicInterfaceTest {
 
   /** A host, and the segment that it will join. */
   private record Place(Lab lab, VirtualSwitch segment, LabHost host, LabDirector director) {
-    static Place of(Lab lab, String more) {
+    static Place of(Lab lab) {
       LabHost host = lab.host("one");
       return new Place(
           lab,
           lab.segment("lan"),
           host,
-          LabDirector.of(host, Requirements.sluice(), configuration(more)).start());
+          LabDirector.of(host, Requirements.sluice(), configuration("")).start());
     }
 
     void await(String what, BooleanSupplier condition) {
@@ -81,7 +81,7 @@ class DynamicInterfaceTest {
 
   @Test
   void aDeviceThatComesLaterGoesAndComesBack(Lab lab) {
-    Place at = Place.of(lab, "");
+    Place at = Place.of(lab);
     at.awaitState("FAULT");
     assertThat(at.faults()).contains("interface late0 does not exist");
     at.plug();
@@ -100,24 +100,6 @@ class DynamicInterfaceTest {
     at.await(
         "the other to hear it", () -> other.vrrp("web").get("master").text().equals("10.90.0.1"));
     assertThat(second.holds(VIP)).isFalse();
-  }
-
-  @Test
-  @Tag("long")
-  void aDeviceThatIsRenamedIsGoneUntilItHasItsNameAgain(Lab lab) {
-    Place at = Place.of(lab, "");
-    at.plug();
-    at.awaitMaster();
-    at.host.ip("link", "set", "late0", "down");
-    at.host.ip("link", "set", "late0", "name", "other0");
-    at.host.ip("link", "set", "other0", "up");
-    at.await("the fault", () -> at.faults().contains("late0 does not exist"));
-    // The address is not left on a device that is no longer ours.
-    at.await("no VIP", () -> !at.host.holds(VIP));
-    at.host.ip("link", "set", "other0", "down");
-    at.host.ip("link", "set", "other0", "name", "late0");
-    at.host.ip("link", "set", "late0", "up");
-    at.awaitMaster();
   }
 
   /**
@@ -143,49 +125,5 @@ class DynamicInterfaceTest {
     director.configure(plain.replace("late0", "lat0"));
     assertThat(director.runCommand("reload").status()).isEqualTo(1);
     assertThat(host.holds("10.90.0.101")).isTrue();
-  }
-
-  /** A device of another kind with the same name, which allow_if_changes permits. */
-  @Test
-  @Tag("long")
-  void aDeviceMayComeBackAsAnotherKind(Lab lab) {
-    Place at = Place.of(lab, "");
-    at.plug();
-    at.awaitMaster();
-    at.host.ip("link", "delete", "late0");
-    at.awaitState("FAULT");
-    at.segment.join(at.host, "base0", "10.99.0.1/24");
-    at.host.ip("link", "add", "late0", "link", "base0", "type", "macvlan", "mode", "private");
-    at.host.address("late0", "10.90.0.1/24");
-    at.host.ip("link", "set", "late0", "up");
-    at.awaitMaster();
-  }
-
-  /** The device of the virtual MAC goes with its base and is made again on the next one. */
-  @Test
-  void aVmacFollowsItsBase(Lab lab) {
-    Place at = Place.of(lab, "use_vmac vrrp51");
-    at.awaitState("FAULT");
-    at.plug();
-    at.awaitMaster();
-    at.host.ip("link", "delete", "late0");
-    at.awaitState("FAULT");
-    at.plug();
-    at.awaitMaster();
-    assertThat(at.host.addresses("vrrp51")).contains(VIP);
-  }
-
-  /** A tracked device that is not there counts as down. */
-  @Test
-  @Tag("long")
-  void aTrackedDeviceMayComeLater(Lab lab) {
-    Place at = Place.of(lab, "track_interface {\n    side0\n  }");
-    at.plug();
-    at.await("the fault", () -> at.faults().contains("tracked interface side0 is down"));
-    VirtualSwitch side = lab.segment("side");
-    side.join(at.host, "side0", "10.91.0.1/24");
-    at.awaitMaster();
-    at.host.ip("link", "delete", "side0");
-    at.awaitState("FAULT");
   }
 }

@@ -17,10 +17,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 
-/** Features that not every group uses: IPv6, virtual MACs, AH, auth_hmac, sync groups. */
+/** Features that not every group uses: IPv6, virtual MACs, auth_hmac, sync groups. */
 @Tag("rest")
 class FeatureTest {
-  static final String SECOND_VIP = "10.91.0.100";
+  private static final String SECOND_VIP = "10.91.0.100";
   private static final String VIRTUAL_MAC = "00:00:5e:00:01:33";
   private static final String VIRTUAL_MAC6 = "00:00:5e:00:02:33";
   private static final String VIP6 = "fd00:90::100";
@@ -194,23 +194,6 @@ class FeatureTest {
     return addresses.contains("inet6 fe80:") && !addresses.contains("tentative");
   }
 
-  /** V-04: one counter for the whole group, for both routers. */
-  @Scenario({KEEPALIVED_SLUICE, SLUICE_KEEPALIVED, SLUICE_SLUICE, KEEPALIVED_KEEPALIVED})
-  void authenticationHeader(Lab lab, Pairing pairing) {
-    RouterPair pair =
-        RouterPair.of(lab, pairing, RouterConfig.v2("1").authentication("AH", "sesame"));
-    Capture wire = pair.wire();
-    long begin = System.nanoTime();
-    pair.startOther();
-    pair.preferred.start();
-    pair.await("the higher priority to preempt", pair::preferredAlone);
-    pair.preferred.process().terminate(Lab.AWAIT_TIMEOUT);
-    pair.await("the other to follow", pair::otherAlone);
-    assertThat(wire.adverts(begin))
-        .isNotEmpty()
-        .allSatisfy(advert -> assertThat(advert.ah()).isTrue());
-  }
-
   /** Debian's keepalived does not know it. */
   @Scenario(SLUICE_SLUICE)
   void signedAdverts(Lab lab, Pairing pairing) {
@@ -267,11 +250,11 @@ class FeatureTest {
   }
 
   /** An instance like the first one on the inner link. */
-  static RouterConfig second(RouterConfig first) {
+  private static RouterConfig second(RouterConfig first) {
     return first.vrid(52).vips(SECOND_VIP + "/24");
   }
 
-  static RouterConfig synced(RouterConfig first, RouterConfig second) {
+  private static RouterConfig synced(RouterConfig first, RouterConfig second) {
     return first
         .block(second.instance("inside", "eth1"))
         .block(

@@ -29,12 +29,6 @@ record ForgedAdvert(
         3, 1, 51, priority, 255, 20, 0, RouterPair.STRANGER, "224.0.0.18", List.of(RouterPair.VIP));
   }
 
-  /** A right one: version 2, 1 s. */
-  static ForgedAdvert v2(int priority) {
-    return new ForgedAdvert(
-        2, 1, 51, priority, 255, 1, 0, RouterPair.STRANGER, "224.0.0.18", List.of(RouterPair.VIP));
-  }
-
   ForgedAdvert version(int value) {
     return new ForgedAdvert(
         value, type, vrid, priority, ttl, interval, checksumError, source, destination, vips);
@@ -68,11 +62,6 @@ record ForgedAdvert(
   ForgedAdvert source(String value) {
     return new ForgedAdvert(
         version, type, vrid, priority, ttl, interval, checksumError, value, destination, vips);
-  }
-
-  ForgedAdvert destination(String value) {
-    return new ForgedAdvert(
-        version, type, vrid, priority, ttl, interval, checksumError, source, value, vips);
   }
 
   ForgedAdvert withoutAddress() {

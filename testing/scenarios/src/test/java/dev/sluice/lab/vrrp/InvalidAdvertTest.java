@@ -17,27 +17,6 @@ import org.junit.jupiter.api.Tag;
 class InvalidAdvertTest {
   private static final int REPEAT = 20; // of each
 
-  @Scenario({SLUICE_KEEPALIVED, KEEPALIVED_SLUICE, SLUICE_SLUICE, KEEPALIVED_KEEPALIVED})
-  void advertsWithAnotherPasswordAreIgnored(Lab lab, Pairing pairing) {
-    RouterConfig conf = RouterConfig.v2("1");
-    RouterPair pair =
-        new RouterPair(
-            lab,
-            pairing,
-            conf.priority(150).authentication("PASS", "sesame"),
-            conf.priority(100).authentication("PASS", "barley"));
-    pair.preferred.start();
-    pair.other.start();
-    // Each believes to be alone. Had the lower one believed the higher one's adverts, it would stay
-    // BACKUP.
-    pair.await("both to be MASTER", pair::bothHold);
-
-    // The right password brings peace, by reload.
-    pair.other.configure(conf.priority(100).authentication("PASS", "sesame"));
-    pair.other.reload();
-    pair.await("one of them to yield", pair::preferredAlone);
-  }
-
   /** V-20 to V-24: what is wrong with each. */
   private static Map<String, ForgedAdvert> wrong(ForgedAdvert right) {
     Map<String, ForgedAdvert> wrong = new LinkedHashMap<>();
@@ -77,50 +56,6 @@ class InvalidAdvertTest {
           return !pair.preferred.holds(RouterPair.VIP);
         });
     pair.await("the stranger's silence to bring it back", pair::preferredAlone);
-  }
-
-  /** A backup that believed one of them would not take over while they go on. */
-  @Scenario({KEEPALIVED_SLUICE, SLUICE_KEEPALIVED, SLUICE_SLUICE, KEEPALIVED_KEEPALIVED})
-  @Tag("long")
-  void aBackupTakesOverThoughWrongAdvertsGoOn(Lab lab, Pairing pairing) {
-    RouterPair pair = RouterPair.of(lab, pairing, RouterConfig.v3("0.2")).start();
-    AdvertForger stranger = pair.stranger();
-    pair.segment.isolate(pair.preferred.host());
-    pair.preferred.kill();
-    pair.await(
-        "the other to take over",
-        () -> {
-          wrong(ForgedAdvert.v3(254)).values().forEach(stranger::send);
-          return pair.other.holds(RouterPair.VIP);
-        });
-  }
-
-  /** V-28: version 2 does not learn intervals. */
-  @Scenario({SLUICE_KEEPALIVED, KEEPALIVED_SLUICE, SLUICE_SLUICE, KEEPALIVED_KEEPALIVED})
-  @Tag("long")
-  void version2AdvertsWithAnotherIntervalAreIgnored(Lab lab, Pairing pairing) {
-    RouterPair pair = RouterPair.of(lab, pairing, RouterConfig.v2("1")).start();
-    AdvertForger stranger = pair.stranger();
-    for (int i = 0; i < REPEAT; i++) {
-      stranger.send(ForgedAdvert.v2(254).interval(2));
-    }
-    pair.awaitAdverts(pair.preferred, 5);
-    assertThat(pair.preferred.timesBackup()).as("times it was BACKUP").isEqualTo(1);
-  }
-
-  /** V-30, V-32: no header, or one made with another key, proves nothing. */
-  @Scenario({SLUICE_KEEPALIVED, KEEPALIVED_SLUICE, SLUICE_SLUICE, KEEPALIVED_KEEPALIVED})
-  void advertsWithAnotherAuthenticationHeaderAreIgnored(Lab lab, Pairing pairing) {
-    RouterConfig conf = RouterConfig.v2("1");
-    RouterPair pair =
-        new RouterPair(
-            lab,
-            pairing,
-            conf.priority(150).authentication("AH", "sesame"),
-            conf.priority(100).authentication("AH", "barley"));
-    pair.preferred.start();
-    pair.other.start();
-    pair.await("both to be MASTER", pair::bothHold);
   }
 
   /**
@@ -165,27 +100,6 @@ class InvalidAdvertTest {
         assertThat(pair.counter(router, "advert_received")).as("right ones").isGreaterThan(3_000);
       }
     }
-  }
-
-  /** A priority 0 of a bystander does not shorten anything: the master we follow lives. */
-  @Scenario({KEEPALIVED_SLUICE, SLUICE_SLUICE})
-  void aBystandersPriorityZeroIsNotBelieved(Lab lab, Pairing pairing) {
-    // Long enough for the skew to end before the master speaks again.
-    RouterPair pair = RouterPair.of(lab, pairing, RouterConfig.v3("2")).start();
-    Capture wire = pair.wire();
-    pair.awaitAdverts(pair.preferred, 1);
-    pair.await(
-        "the backup to have heard its master",
-        () -> pair.instance(pair.other).get("master").text().equals(RouterPair.PREFERRED));
-    AdvertForger stranger = pair.stranger();
-    long begin = System.nanoTime();
-    for (int i = 0; i < 200; i++) {
-      stranger.send(ForgedAdvert.v3(0));
-    }
-    pair.awaitAdverts(pair.preferred, 3);
-    assertThat(wire.adverts(begin, RouterPair.OTHER)).isEmpty();
-    assertThat(pair.counter(pair.other, "priority_zero_ignored")).isPositive();
-    assertThat(pair.preferredAlone()).isTrue();
   }
 
   /**

@@ -71,12 +71,6 @@ final class KernelChanges {
     }
   }
 
-  /** Whether there was such an event after {@code sinceNanos}. */
-  boolean any(long sinceNanos, Predicate<RtnetlinkEvent> wanted) {
-    return all().stream()
-        .anyMatch(change -> change.nanos() - sinceNanos >= 0 && wanted.test(change.event()));
-  }
-
   /**
    * The time from the first event that takes something away after {@code sinceNanos} to the next
    * one that gives it back; negative: there was none yet.

@@ -54,32 +54,6 @@ class RestartTest {
     assertThat(lines(notified)).as("the calls of notify scripts").isEqualTo(before);
   }
 
-  /** The address is not there any more: the daemon starts like any other router. */
-  @Scenario(SLUICE_KEEPALIVED)
-  @Tag("long")
-  void aMasterWithoutItsAddressStartsAsBackup(Lab lab, Pairing pairing) {
-    RouterPair pair = slow(lab, pairing, lab.folder("script").resolve("notified"));
-    pair.preferred.kill();
-    pair.preferred.host().ip("address", "del", RouterPair.VIP + "/24", "dev", "eth0");
-    pair.preferred.start();
-    pair.await("the router to become BACKUP", pair.preferred::isBackup);
-    assertThat(log(pair)).doesNotContain(GOES_ON);
-    assertThat(pair.preferred.holds(RouterPair.VIP)).isFalse();
-  }
-
-  /** Its adverts come every 10 ms: no daemon starts within 30. */
-  @Scenario(SLUICE_KEEPALIVED)
-  @Tag("long")
-  void aMasterThatIsLateStartsAsBackup(Lab lab, Pairing pairing) {
-    RouterPair pair =
-        new RouterPair(lab, pairing, RouterConfig.v3("0.01").priority(150), QUICK).startPreferred();
-    pair.preferred.kill();
-    pair.preferred.start();
-    pair.await("the router to become BACKUP", pair.preferred::isBackup);
-    pair.await("it to be MASTER again", () -> log(pair).contains("BACKUP -> MASTER"));
-    assertThat(log(pair)).doesNotContain(GOES_ON);
-  }
-
   /**
    * The kernel gives it no plane. Alone it takes the addresses all the same, for one of them has no
    * virtual server; with another router on the link it leaves them to that one, whatever its

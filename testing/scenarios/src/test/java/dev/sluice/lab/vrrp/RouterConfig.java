@@ -66,20 +66,9 @@ record RouterConfig(
         device, vrid, version, advert, priority, vips, plus(lines, line), globals, blocks);
   }
 
-  RouterConfig global(String line) {
-    return new RouterConfig(
-        device, vrid, version, advert, priority, vips, lines, plus(globals, line), blocks);
-  }
-
   RouterConfig block(String block) {
     return new RouterConfig(
         device, vrid, version, advert, priority, vips, lines, globals, plus(blocks, block));
-  }
-
-  /** {@code authentication} of that type. */
-  RouterConfig authentication(String type, String password) {
-    return line(
-        "authentication {\n    auth_type %s\n    auth_pass %s\n  }".formatted(type, password));
   }
 
   /** Adverts go to one peer instead of to the group. */
@@ -128,7 +117,7 @@ record RouterConfig(
         + instance(NAME, device);
   }
 
-  /** FRR knows only these settings; {@code nopreempt} among the lines is understood. */
+  /** FRR knows only these settings. */
   String frr() {
     var text = new StringBuilder();
     text.append("interface ").append(device).append('\n');
@@ -136,9 +125,6 @@ record RouterConfig(
     text.append(head).append("version ").append(version).append('\n');
     text.append(head).append("priority ").append(priority).append('\n');
     text.append(head).append("advertisement-interval ").append(advertMillis()).append('\n');
-    if (lines.contains("nopreempt")) {
-      text.append(" no vrrp ").append(vrid).append(" preempt\n");
-    }
     for (String vip : vips) {
       String address = vip.replaceFirst("/.*", "");
       text.append(head).append(address.contains(":") ? "ipv6 " : "ip ").append(address);

@@ -112,13 +112,6 @@ final class RouterPair {
     return this;
   }
 
-  /** The preferred one, alone. */
-  RouterPair startPreferred() {
-    preferred.start();
-    await("the only router to become MASTER", this::preferredAlone);
-    return this;
-  }
-
   /** The other one first, alone. */
   RouterPair startOther() {
     other.start();

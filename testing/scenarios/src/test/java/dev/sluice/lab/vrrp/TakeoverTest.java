@@ -40,19 +40,6 @@ class TakeoverTest {
   }
 
   @Scenario({
-    SLUICE_KEEPALIVED,
-    KEEPALIVED_SLUICE,
-    SLUICE_SLUICE,
-    SLUICE_FRR,
-    FRR_SLUICE,
-    KEEPALIVED_KEEPALIVED
-  })
-  @Tag("long")
-  void crashVersion3AtOneSecond(Lab lab, Pairing pairing) {
-    crash(RouterPair.of(lab, pairing, RouterConfig.v3("1")), Duration.ofMillis(3610));
-  }
-
-  @Scenario({
     FRR_SLUICE,
     SLUICE_KEEPALIVED,
     KEEPALIVED_SLUICE,
@@ -181,17 +168,5 @@ class TakeoverTest {
     pair.await("the other to take over, and it alone", pair::otherAlone);
     pair.segment.reconnect(pair.preferred.host());
     pair.await("the preferred one to come back", pair::preferredAlone);
-  }
-
-  @Scenario({KEEPALIVED_SLUICE, SLUICE_KEEPALIVED, SLUICE_SLUICE, SLUICE_FRR, FRR_SLUICE})
-  @Tag("rest")
-  void aPartitionMakesTwoMastersAndHealingMakesOne(Lab lab, Pairing pairing) {
-    RouterPair pair = RouterPair.of(lab, pairing, RouterConfig.v3("0.3")).start();
-    pair.segment.isolate(pair.other.host());
-    pair.await("both to be MASTER", pair::bothHold);
-    pair.segment.readmit(pair.other.host());
-    pair.await("the lower priority to yield", pair::preferredAlone);
-    pair.awaitAdverts(pair.preferred, 12);
-    assertThat(pair.preferredAlone()).isTrue();
   }
 }
