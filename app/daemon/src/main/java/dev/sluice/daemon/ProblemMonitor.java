@@ -61,7 +61,7 @@ final class ProblemMonitor {
     this.history = history;
     this.journal = journal;
     this.director = director;
-    this.poll = new BackgroundPoll("collecting the problems", executor, 0);
+    this.poll = new BackgroundPoll(executor, 0);
     poll.dueAt(System.nanoTime() + MIN_INTERVAL_NANOS);
   }
 

@@ -30,7 +30,7 @@ public final class ClientCertificateMonitor {
       KeyFileSnapshot since, PemFileVersions files, @Nullable X509Certificate certificate) {}
 
   public ClientCertificateMonitor(Executor disk) {
-    this.poll = new BackgroundPoll("reading the client certificate", disk, 0);
+    this.poll = new BackgroundPoll(disk, 0);
   }
 
   /** Starts a poll unless one is running. Called once a second. */

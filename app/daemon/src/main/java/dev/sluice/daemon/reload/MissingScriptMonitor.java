@@ -47,7 +47,7 @@ public final class MissingScriptMonitor {
     this.source = source;
     this.running = running;
     this.readAgain = readAgain;
-    this.poll = new BackgroundPoll("looking for missing scripts", disk, 0);
+    this.poll = new BackgroundPoll(disk, 0);
   }
 
   /** Starts a poll if a script is missing and no poll is running. Called once a second. */

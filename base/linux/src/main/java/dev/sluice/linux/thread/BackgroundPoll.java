@@ -27,13 +27,19 @@ public final class BackgroundPoll {
   private volatile boolean stopped;
 
   /**
-   * Creates a poll whose first run is due at once.
+   * Creates a poll whose first run is due at once. Its work is reported as failing when the
+   * failures form a {@link FailureStreak}.
    *
    * @param work the task's name in the log, such as "polling files"
    * @param intervalNanos the minimum time from the start of a run until the next run is due
    */
   public BackgroundPoll(String work, Executor executor, long intervalNanos) {
     this(executor, thrown -> ThreadSupervisor.failed(work, thrown), intervalNanos);
+  }
+
+  /** Creates a poll whose first failure already reports the thread as failing. */
+  public BackgroundPoll(Executor executor, long intervalNanos) {
+    this(executor, thrown -> ThreadSupervisor.died(Thread.currentThread(), thrown), intervalNanos);
   }
 
   private BackgroundPoll(Executor executor, Consumer<Throwable> failures, long intervalNanos) {
@@ -47,10 +53,7 @@ public final class BackgroundPoll {
    * reported, because its runs may be too rare to form a {@link FailureStreak}.
    */
   public static BackgroundPoll onNewThreads(String name, long intervalNanos) {
-    return new BackgroundPoll(
-        Thread.ofPlatform().name(name).daemon()::start,
-        thrown -> ThreadSupervisor.died(Thread.currentThread(), thrown),
-        intervalNanos);
+    return new BackgroundPoll(Thread.ofPlatform().name(name).daemon()::start, intervalNanos);
   }
 
   /** Changes the interval, including the one that began with the last run. */
