@@ -156,12 +156,6 @@ public record DirectorSummary(
       this(id, state, priority, addresses, fullPriority, impairment, false, null);
     }
 
-    /** Creates an instance without an impairment. */
-    public Router(
-        int id, State state, int priority, List<InetAddress> addresses, int fullPriority) {
-      this(id, state, priority, addresses, fullPriority, Impairment.NONE);
-    }
-
     /** Returns a copy with another impairment. */
     public Router with(Impairment other) {
       return new Router(
@@ -170,7 +164,7 @@ public record DirectorSummary(
 
     /** Creates an instance as an older release reports it, without the full priority. */
     public Router(int id, State state, int priority, List<InetAddress> addresses) {
-      this(id, state, priority, addresses, 0);
+      this(id, state, priority, addresses, 0, Impairment.NONE);
     }
 
     /**

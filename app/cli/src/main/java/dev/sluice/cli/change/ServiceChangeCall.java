@@ -90,7 +90,7 @@ public final class ServiceChangeCall {
         spec,
         "NAME",
         "0..1",
-        "a name, or an address with or without its port; omit it for director and" + " machine");
+        "a name, or an address with or without its port; omit it for director and machine");
     DirectorDrainCall.declare(spec);
   }
 

@@ -58,7 +58,8 @@ class HealthCodecTest {
             DirectorSummary.State.MASTER,
             90,
             List.of(InetAddress.ofLiteral("192.0.2.10")),
-            200);
+            200,
+            DirectorSummary.Impairment.NONE);
     SyncMessage sent = new SyncMessage.Summary(Samples.summary("a", false, false, List.of(router)));
     byte[] bytes = CodecTest.written(sent);
     assertThat(bytes).endsWith(4, 192, 0, 2, 10, 1, 200);

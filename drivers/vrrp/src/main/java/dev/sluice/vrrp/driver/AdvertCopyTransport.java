@@ -434,7 +434,8 @@ final class AdvertCopyTransport {
       copies.arrivals.onDirect(
           advert.source(), advert.priority(), arrivedNanos, intervalNanos(advert));
     }
-    engine.lifecycle.setOnlyCopies(instance, copies.arrivals.hasOnlyCopies(arrivedNanos));
+    engine.lifecycle.setOnlyCopies(
+        instance, !copies.peers.isEmpty() && copies.arrivals.hasOnlyCopies(arrivedNanos));
   }
 
   /**
