@@ -288,7 +288,7 @@ public final class LabDirector {
 
   /**
    * Waits until the data plane has the current table. The status can show a change before clients
-   * notice it: the data plane may still be loading, or its next update may wait for a backoff.
+   * notice it: the data plane may be loading or growing, or its next update may wait for a backoff.
    */
   public void awaitTable() {
     host.lab()

@@ -409,12 +409,17 @@ public final class ServiceReconciler {
   // --- queries ---
 
   /**
-   * Returns whether the data plane has yet to get the table for the current pools. A table that it
-   * has refused is a fault of the {@link PlaneState} instead.
+   * Returns whether the data plane has yet to get the table for the current pools. Services that
+   * it will never accept are a fault of the {@link PlaneState} instead.
    */
   public boolean isTablePending() {
-    return loader.isFirstLoadPending()
-        || (loader.isOpen() && (tableDirty || seenTableVersion != catalog.tableVersion()));
+    if (!loader.isOpen()) {
+      return loader.isWanted();
+    }
+    return tableDirty
+        || seenTableVersion != catalog.tableVersion()
+        || plane.isGrowing()
+        || !plane.tableRejection().isEmpty();
   }
 
   /**

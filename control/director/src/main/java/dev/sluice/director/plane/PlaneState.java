@@ -337,6 +337,11 @@ public final class PlaneState {
     return tableRejection;
   }
 
+  /** Returns whether a part of the last table waits for a larger data plane. */
+  public boolean isGrowing() {
+    return shortage.growing();
+  }
+
   /** Returns whether the data plane has a fault, such as a missing part of its table. */
   public boolean hasFaults() {
     return !faults.isEmpty();

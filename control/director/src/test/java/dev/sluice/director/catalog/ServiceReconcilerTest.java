@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import dev.sluice.lvs.DataPlane;
 import org.junit.jupiter.api.Test;
 
 /** Changes of services on their way to the plane and the checks. */
@@ -57,6 +58,23 @@ class ServiceReconcilerTest {
     assertThat(director.view().isTablePending()).isTrue();
     director.pass(3_000);
     assertThat(director.view().activeTable()).isNotEqualTo(before);
+    assertThat(director.view().isTablePending()).isFalse();
+  }
+
+  @Test
+  void theTableIsPendingWhileThePlaneRefusesItOrGrowsForIt() {
+    var director = new TestDirector();
+    director.tableRefusal = "no memory";
+    director.configure(service());
+    assertThat(director.view().isTablePending()).isTrue();
+
+    director.tableRefusal = "";
+    director.leftOut = List.of(new DataPlane.LeftOut(WEB, List.of(TWO), "no room", true));
+    director.configure(service());
+    assertThat(director.view().isTablePending()).isTrue();
+
+    director.leftOut = List.of();
+    director.configure(service());
     assertThat(director.view().isTablePending()).isFalse();
   }
 

@@ -62,6 +62,7 @@ public final class TestDirector {
   public Duration tableTime = Duration.ZERO;
 
   public List<DataPlane.Unsupported> unsupported = List.of();
+  public List<DataPlane.LeftOut> leftOut = List.of();
   public List<Peer> peers = List.of();
 
   public List<DataPlane.LocalPorts> localPorts = List.of();
@@ -170,7 +171,7 @@ public final class TestDirector {
       case DirectorEffect.ApplyTable _ ->
           new DirectorInput.TableApplied(
               unsupported,
-              tableRefusal.isEmpty() ? new DataPlane.ApplyResult(0, 0, 0, List.of()) : null,
+              tableRefusal.isEmpty() ? new DataPlane.ApplyResult(0, 0, 0, leftOut) : null,
               tableRefusal);
       case DirectorEffect.ReadPlacement _ ->
           new DirectorInput.Placement(
