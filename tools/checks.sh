@@ -67,8 +67,8 @@ checks_pid=$root/.build/checks.pid
 # Checks all files, with the CPU time that the tests leave. It compiles a copy, as they use the classes.
 check_all() {
   local copy log=$root/.build/checks.log status=0
-  copy=$(as_owner mktemp -d)
-  as_owner cp -r --parents pom.xml .mvn ./*/*/pom.xml ./*/*/src "$copy"
+  copy=$(as_owner mktemp -d) || return
+  as_owner cp -r --parents pom.xml .mvn ./*/*/pom.xml ./*/*/src "$copy" || return
   # The copy has no tools/, so SLUICE_BUILD must turn off the profile plain-maven.
   # Where the kernel schedules by groups, a priority ranks a process only within its own: sched(7).
   # shellcheck disable=SC2016 # The inner shell expands them.

@@ -13,7 +13,8 @@ fingerprint() {
   local git=(git -c safe.directory='*')
   "${git[@]}" rev-parse -q --verify HEAD >/dev/null 2>&1 || return 1
   {
-    echo "$*"
+    # A stage that is skipped for one user, or outside CI, counts as passed.
+    echo "$* $EUID ${CI:-} ${CLANG:-}"
     "${git[@]}" rev-parse 'HEAD^{tree}'
     "${git[@]}" diff --binary HEAD
     "${git[@]}" ls-files --others --exclude-standard | while IFS= read -r file; do
@@ -36,21 +37,30 @@ begin_or_continue() {
     rm -rf "$unfinished" ./*/*/target/it-reports
     mkdir -p "$unfinished"
     echo $((RANDOM << 15 | RANDOM)) >"$unfinished/seed"
+    : >"$unfinished/log"
     echo "$now" >"$unfinished/fingerprint"
   fi
   # shellcheck disable=SC2034 # It is the result.
   seed=$(<"$unfinished/seed")
 }
 
-# Prints the classes that have a whole report, as Surefire names them. A failed one is among them: it is not retried.
+# Prints the classes that have finished, as Surefire names them. A failed one is among them: it is not retried.
+# Ctrl-C ends the log at once, but the labs some seconds later, so only a report that the log has announced counts.
 finished_classes() {
   local report class
   for report in ./*/*/target/it-reports/TEST-*.xml; do
     [ -e "$report" ] || continue
     class=${report##*/TEST-} class=${class%.xml}
-    if [[ $(tail -c 20 "$report") == *'</testsuite>'* ]]; then echo "${class//.//}.java"; else rm "$report"; fi
+    if [[ $(tail -c 20 "$report") == *'</testsuite>'* ]] && grep -qE "Tests run: .* in ${class%%\$*}\$" "$unfinished/log"; then
+      echo "${class//.//}.java"
+    else
+      rm "$report"
+    fi
   done
 }
+
+# Whether a JVM of the interrupted run had crashed, which leaves no report.
+maven_had_failed() { grep -q 'BUILD FAILURE' "$unfinished/log"; }
 
 # once NAME COMMAND...: runs a stage that has no reports, unless it has passed before the interruption.
 once() {

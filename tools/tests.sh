@@ -75,7 +75,8 @@ maven_tests() {
   local modules
   read -ra modules <<<"$1"
   SLUICE_BUILD=whole mvn -B -ntp package -Dunchecked --fail-at-end -Dmaven.test.failure.ignore=true \
-    "-Dsluice.reports=$reports" "${@:2}" 2>&1 7<&- | tee -a "$test_log" | show_tests "${modules[@]}"
+    "-Dsluice.reports=$reports" "${@:2}" 2>&1 7<&- | tee -a "$test_log" ${resumable:+"$unfinished/log"} |
+    show_tests "${modules[@]}"
   return "${PIPESTATUS[0]}"
 }
 
@@ -113,15 +114,20 @@ run_shared() {
 
 # The long tests whose source has changed. They run after the others, so that those meet the same load in every run.
 run_changed_long_tests() {
-  local tests reports=$reports/long
+  local test tests reports=$reports/long
   tests=$(tools/long-tests choose 2>.build/long-tests.log) || failures+=("tools/long-tests choose")
   cat .build/long-tests.log >&2
   [ -n "$tests" ] || return 0
   say "stage long, after $SECONDS s"
   maven_tests none -Pcompiled "-Dtest=${tests//$'\n'/,}" -Dsurefire.failIfNoSpecifiedTests=false \
-    -DexcludedGroups=none "$@" && return
-  tail -n 40 "$test_log" >&2
-  failures+=("Maven itself, in stage long: see $test_log")
+    -DexcludedGroups=none "$@" || {
+    tail -n 40 "$test_log" >&2
+    failures+=("Maven itself, in stage long: see $test_log")
+  }
+  for test in $tests; do
+    test=${test%#*}
+    compgen -G "./*/*/target/$reports/TEST-${test//\//.}*.xml" >/dev/null || failures+=("$test has no report")
+  done
 }
 
 # VLANs, bonds and emulated cards under Debian's kernel, which the machine's own may lack. The guest's
@@ -207,7 +213,6 @@ run_rest() {
   guest=$!
   run_stage timed 2 "$@"
   # Not earlier: two Mavens can spoil each other's downloads.
-  trap 'stop_checks; restore_ownership' EXIT
   once checks check_all 7<&- &
   checks=$!
   run_shared "$@"
@@ -224,13 +229,15 @@ await_checks() {
 # interrupted run has finished.
 add_options_of_it() {
   local seed
-  begin_or_continue "${words[@]}"
-  reports=it-reports
+  seed=$((RANDOM << 15 | RANDOM))
+  [ ${#names[@]} != 0 ] || { begin_or_continue "${options[@]}" && reports=it-reports; }
   if [[ ${options[*]} != *-Dsluice.seed=* ]]; then
     say "property tests add the seed $seed; -Dsluice.seed=$seed repeats it"
     options+=("-Dsluice.seed=$seed")
   fi
   options+=(-DexcludedGroups=none -Dsluice.everyPair=true)
+  [ -n "$continued" ] || return 0
+  ! maven_had_failed || failures+=("Maven itself, before the interruption")
   finished_classes >"$unfinished/classes"
   [ -s "$unfinished/classes" ] || return 0
   say "$(grep -c . "$unfinished/classes") classes have their results already"
@@ -321,13 +328,26 @@ run_selected() {
   report_tests
 }
 
+# end_descendants PID: after an interruption, the stages in the background would go on. Parents end first, so that
+# Maven records no failure that the interruption has caused.
+end_descendants() {
+  local child list found=() children=()
+  for list in /proc/"$1"/task/*/children; do
+    { read -ra found <"$list" || true; } 2>/dev/null
+    children+=("${found[@]}")
+    found=()
+  done
+  [ "$1" = $$ ] || kill "$1" 2>/dev/null || true
+  for child in "${children[@]}"; do end_descendants "$child"; done
+}
+
 # run_tests VERB [NAME] [MAVEN-OPTION...]
 run_tests() {
   local verb=$1 word names=() options=() failures=() verbose=
   for word in "${@:2}"; do
     case $word in --verbose) verbose=1 ;; -*) options+=("$word") ;; *) names+=("$word") ;; esac
   done
-  trap restore_ownership EXIT
+  trap 'end_descendants $$; stop_checks; restore_ownership' EXIT
   case ${#names[@]}:$verb:${names[*]} in
     0:*) run_suite "$verb" "${options[@]}" ;;
     1:test:rest) run_suite rest "${options[@]}" ;;

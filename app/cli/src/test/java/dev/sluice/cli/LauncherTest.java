@@ -421,11 +421,13 @@ class LauncherTest {
     installEverything();
     write("checkout/.gitignore", ".build\ntarget\n");
     write("checkout/testing/long-times", "100000 a/SlowestTest\n");
+    git("init -q -b main; git add .; git commit -qm one");
     for (String name : List.of("SlowTest", "SlowerTest", "SlowestTest")) {
       write("checkout/app/daemon/src/test/java/a/" + name + ".java", "@Tag(\"long\")\n");
     }
-    git("init -q -b main; git add .; git commit -qm one");
-    assertThat(dev("test", "rest").err()).containsPattern("left out .*\n  SlowestTest ");
+    Said said = dev("test", "rest");
+    assertThat(said.err()).containsPattern("left out .*\n  SlowestTest ");
+    assertThat(said.out()).as("this Maven runs nothing").contains("a/SlowTest has no report");
     assertThat(stages()).hasSize(5).last().asString().contains("-Dtest=a/SlowTest,a/SlowerTest ");
   }
 
@@ -433,10 +435,12 @@ class LauncherTest {
   void anInterruptedRunOfEverythingContinuesUnlessTheSourcesHaveChanged() throws Exception {
     installEverything();
     write("checkout/.gitignore", ".build\ntarget\n");
+    write("checkout/app/daemon/src/test/java/a/DoneTest.java", "");
     git("init -q -b main; git add .; git commit -qm one");
     Path excluded = checkout.resolve(".build/unfinished-run/classes");
     String seed = interruptedRun().replaceFirst("(?s).*(-Dsluice.seed=\\d+).*", "$1");
     assertThat(dev("test").status()).as("another run in between").isZero();
+    assertThat(dev("it", "daemon").status()).as("another run in between").isZero();
 
     assertThat(interruptedRun()).contains("continuing the interrupted run", seed + " ");
     assertThat(excluded).hasContent("a/DoneTest.java");
@@ -444,7 +448,7 @@ class LauncherTest {
 
     write("checkout/README.md", "changed");
     assertThat(interruptedRun()).contains("beginning again");
-    assertThat(excluded).isEmptyFile();
+    assertThat(stages().getLast()).doesNotContain("excludesFile");
 
     assertThat(dev("it").err()).contains("continuing", "stage compilers has passed before");
     assertThat(dev("it").err())
@@ -453,7 +457,7 @@ class LauncherTest {
     assertThat(stages().getLast()).doesNotContain("excludesFile");
   }
 
-  /** Runs ./dev it, and kills it in the last stage, which leaves a whole report and half of one. */
+  /** Runs ./dev it, and kills it in the last stage, which has finished one of three reports. */
   private String interruptedRun() throws Exception {
     String maven = Files.readString(folder.resolve("bin/mvn"));
     program(
@@ -464,6 +468,9 @@ class LauncherTest {
               mkdir -p app/daemon/target/it-reports && cd app/daemon/target/it-reports
               echo '<testsuite></testsuite>' >TEST-a.DoneTest.xml
               echo '<testsuite><testcase' >TEST-a.HalfTest.xml
+              echo '<testsuite></testsuite>' >TEST-a.LateTest.xml
+              printf '[INFO] Tests run: 1 -- in a.%s\\n' DoneTest HalfTest
+              until grep -q HalfTest ../../../../.build/unfinished-run/log; do sleep 0.01; done
               kill -KILL 0
             esac
             """);

@@ -13,7 +13,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** The long tests that tools/long-tests adds to the second tier, in a small checkout. */
 class LongTestsTest {
   private static final Path TOOL = Path.of("../../tools/long-tests").toAbsolutePath();
-  private static final String WHOLE = "@Tag(\"long\")\nclass Slow {}\n";
+  private static final String TAG = "@Tag(\"long\")";
+  private static final String WHOLE = TAG + "\nclass Slow {}\n";
   private static final String MIXED =
       """
       class MixedTest {
@@ -21,7 +22,7 @@ class LongTestsTest {
         void quick() {}
 
         @Test
-        @Tag("long")
+        LONG
         void first() {
           one();
 
@@ -29,13 +30,14 @@ class LongTestsTest {
         }
 
         /** A comment. */
-        @Tag("long")
+        LONG
         @ParameterizedTest
         void second(int number) {
           three();
         }
       }
-      """;
+      """
+          .replace("LONG", TAG);
 
   @TempDir private Path folder = Path.of("");
   private Path checkout = Path.of("");
@@ -88,6 +90,24 @@ class LongTestsTest {
       commit(1);
     }
     assertThat(choose()).containsExactly("a/RecentTest", "a/OlderTest");
+  }
+
+  @Test
+  void aTagInAnUnusualPlaceIsNotMissed() throws Exception {
+    writeTest("FactoryTest", "  " + TAG + "\n  Stream<DynamicTest> made() {}\n  void quick() {}\n");
+    writeTest("InnerTest", "  " + TAG + "\n  class Inner {\n    void slow() {}\n  }\n");
+    writeTest("LineTest", "  @Test " + TAG + " void slow() {}\n");
+    assertThat(choose()).containsExactly("a/FactoryTest#made", "a/InnerTest", "a/LineTest");
+  }
+
+  @Test
+  void aShallowCloneTakesNoTestForChangedAndSaysWhatItLacks() throws Exception {
+    writeTest("NewTest", WHOLE);
+    commit(1);
+    shell("git clone -q --depth 2 file://$PWD ../shallow");
+    checkout = folder.resolve("shallow");
+    assertThat(choose()).containsExactly("a/NewTest");
+    assertThat(folder.resolve("err")).content().contains("git fetch --deepen");
   }
 
   @Test
