@@ -77,7 +77,7 @@ public class DirectorPair {
     key = lab.folder("key").resolve("sync.key");
   }
 
-  /** The lines by which the director with this priority sends its adverts only to the other. */
+  /** The lines by which a director of the default layout sends its adverts only to the other. */
   public static String unicast(int priority) {
     boolean isA = priority == PRIORITY_OF_A;
     return "unicast_src_ip %s\nunicast_peer {\n%s\n}".formatted(isA ? A : B, isA ? B : A);

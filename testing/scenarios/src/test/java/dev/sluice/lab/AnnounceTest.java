@@ -311,7 +311,7 @@ class AnnounceTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("rest")
   void clientsGoOnWhenDirectorsAreDrainedAndDie(Lab lab) {
     Requirements.frr("bgpd");
     EcmpTestNetwork fabric = fabric(lab);

@@ -127,8 +127,24 @@ class ClusterPairTest {
         .isEqualTo(FILE);
   }
 
+  /** Either way would carry the adverts alone, so a working pair does not prove both rules. */
   @Test
   @Order(2)
+  void theFirewallPassesAdvertsAndTheirCopies() {
+    long enough = advertsOfTheBackup() + 25;
+    lab.await("more adverts", () -> advertsOfTheBackup() >= enough);
+    for (LabDirector director : pair.both()) {
+      assertThat(director.runCommand("why", "instance", "web").orThrow())
+          .doesNotContain("only the copies arrive", "no answer from");
+    }
+  }
+
+  private long advertsOfTheBackup() {
+    return pair.b.vrrp("web").get("counters").get("advert_received").number();
+  }
+
+  @Test
+  @Order(3)
   void theStatusNamesADeadServerAndTheOtherServerGetsAllClients() {
     secondServer.kill();
     try {
@@ -146,7 +162,7 @@ class ClusterPairTest {
   }
 
   @Test
-  @Order(3)
+  @Order(4)
   void clientsSurviveAPowerCutTheReturnAndADrain() {
     VirtualSwitch lan = pair.lan;
     LabHost client = pair.client;

@@ -12,6 +12,10 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code realserver --drop-refusals}, as a client that is routed to the server sees it. */
@@ -50,6 +54,37 @@ class DroppedRefusalsTest {
     assertThat(realserver(server, "add", vip, "--drop-refusals", "80")).contains("80: dropped");
     assertThat(realserver(server, "remove", vip)).contains("port 80: sent again");
     assertThat(server.exec("nft", "list", "ruleset")).isEmpty();
+  }
+
+  /** The lab has no systemd, so a shell function starts the units. */
+  @Test
+  void theScriptForServersWithoutSluiceHidesTheVipAndDropsRefusals(Lab lab) throws IOException {
+    Requirements.tool("nft", "nftables");
+    String vip = "192.0.2.10";
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "192.0.2.9/24");
+    LabHost server = lan.join(lab.host("server"), "192.0.2.21/24");
+    LabWebServer.start(server, 8080, 0);
+    String script =
+        """
+        systemctl() {
+          case $* in "enable --now "* | "restart "*)
+            for unit; do :; done
+            sed -n 's/^ExecStart=//p' /etc/systemd/system/$unit | sh -e
+          esac
+        }
+        """
+            + realserver(server, "script", vip, "--drop-refusals", "80");
+    Path units = lab.folder("units");
+    Path file = units.resolve("script");
+    Files.writeString(file, script.replace("/etc/systemd/system", units.toString()));
+    server.exec("sh", "-e", file.toString());
+
+    assertThat(failure(client, vip, 8080, 30_000)).as("by ARP").contains("No route to host");
+    client.ip("route", "add", vip, "via", "192.0.2.21");
+    assertThat(HttpTrafficProbe.runSequentially(client, vip, 8080, 3).failures()).isEmpty();
+    assertRefused(client, vip, 81);
+    assertThat(failure(client, vip, 80, 500)).startsWith("timeout");
   }
 
   /** Connects with a priority, as a check with {@code through_vip} does. */

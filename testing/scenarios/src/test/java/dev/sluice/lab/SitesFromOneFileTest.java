@@ -99,7 +99,6 @@ class SitesFromOneFileTest {
   }
 
   @Test
-  @Tag("long")
   void dnsFailover(Lab lab) throws IOException {
     Requirements.tool("gdnsd", "gdnsd");
     Requirements.tool("dig", "bind9-dnsutils");
