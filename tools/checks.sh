@@ -62,7 +62,10 @@ build_tests() {
   exec 8<&-
 }
 
-checks_pid=$root/.build/checks.pid
+# A command behind these words gets only the CPU time that others leave. Where the kernel schedules by groups, a
+# priority ranks a process only within its own: sched(7).
+# shellcheck disable=SC2016 # The inner shell expands it.
+when_idle=(setsid -w nice -n 19 chrt --idle 0 sh -c 'echo 19 >/proc/self/autogroup; exec "$@"' sh)
 
 # Checks all files, with the CPU time that the tests leave. It compiles a copy, as they use the classes.
 check_all() {
@@ -70,16 +73,11 @@ check_all() {
   copy=$(as_owner mktemp -d) || return
   as_owner cp -r --parents pom.xml .mvn ./*/*/pom.xml ./*/*/src "$copy" || return
   # The copy has no tools/, so SLUICE_BUILD must turn off the profile plain-maven.
-  # Where the kernel schedules by groups, a priority ranks a process only within its own: sched(7).
-  # shellcheck disable=SC2016 # The inner shell expands them.
-  (cd "$copy" && SLUICE_BUILD=whole as_owner setsid -w nice -n 19 chrt --idle 0 \
-    sh -c 'echo 19 >/proc/self/autogroup; echo $$ >"$0"; exec "$@"' "$checks_pid" \
+  # This Maven runs long enough for the optimizing JIT compiler to pay.
+  (cd "$copy" && SLUICE_BUILD=whole MAVEN_OPTS="-XX:TieredStopAtLevel=4 ${MAVEN_OPTS:-}" as_owner "${when_idle[@]}" \
     mvn -B -ntp -T 2 --fail-at-end verify -DskipTests -Dexec.skip -Dmdep.skip) >"$log" 2>&1 || status=$?
-  rm -rf "$copy" "$checks_pid"
+  rm -rf "$copy"
   sed -i "s|$copy|$root|g" "$log"
   [ $status = 0 ] || show_errors "$log"
   return $status
 }
-
-# Ctrl-C does not reach the session of check_all.
-stop_checks() { [ ! -e "$checks_pid" ] || kill "$(<"$checks_pid")" 2>/dev/null || true; }

@@ -363,7 +363,7 @@ class LauncherTest {
     Files.delete(folder.resolve("maven-calls"));
     assertThat(dev("test", "rest", "--verbose").out()).contains("[INFO]");
     assertThat(stages())
-        .hasSize(4)
+        .hasSize(5)
         .allMatch(s -> s.endsWith("-Dgroups=rest -DexcludedGroups=long"));
     assertThat(mavenCalls()).filteredOn(call -> !call.contains("-Dunchecked")).hasSize(1);
   }
@@ -378,7 +378,7 @@ class LauncherTest {
     program("checkout/tools/compilers", "#!/bin/sh\nexit 1\n");
     program("bin/mvn", "#!/bin/sh\ncase $* in *verify* | *-Pcompiled*) exit 1 ;; esac\n");
     Said failed = dev("test", "rest");
-    assertThat(failed.out()).contains("in stage shared", "in stage computing", "the static checks");
+    assertThat(failed.out()).contains("in stage shared", "in stage computing", "in stage simulation", "the static checks");
     assertThat(failed.out().contains("stage guest"))
         .isEqualTo(!failed.err().contains("stage guest: skipped"));
     assertThat(failed.out().contains("stage compilers"))
@@ -428,7 +428,7 @@ class LauncherTest {
     Said said = dev("test", "rest");
     assertThat(said.err()).containsPattern("left out .*\n  SlowestTest ");
     assertThat(said.out()).as("this Maven runs nothing").contains("a/SlowTest has no report");
-    assertThat(stages()).hasSize(5).last().asString().contains("-Dtest=a/SlowTest,a/SlowerTest ");
+    assertThat(stages()).hasSize(6).anyMatch(s -> s.contains("-Dtest=a/SlowTest,a/SlowerTest "));
   }
 
   @Test
@@ -464,7 +464,7 @@ class LauncherTest {
         "bin/mvn",
         maven
             + """
-            case $* in *-Dskip.timed=true*-Dskip.shared=true*-Dskip.computing=true*)
+            case $* in *-Dskip.timed=true*-Dskip.shared=true*-Dskip.computing=true*-Dskip.simulation=true*)
               mkdir -p app/daemon/target/it-reports && cd app/daemon/target/it-reports
               echo '<testsuite></testsuite>' >TEST-a.DoneTest.xml
               echo '<testsuite><testcase' >TEST-a.HalfTest.xml
