@@ -14,6 +14,7 @@ import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import java.util.HashMap;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -91,6 +92,9 @@ class RetiredWordsTest {
 
   private static final Pattern WORD = Pattern.compile("[A-Z]+(?![a-z])|[A-Z]?[a-z]+");
 
+  /** Most identifiers occur in many files. */
+  private static final Map<String, Boolean> HAS_RETIRED_WORD = new HashMap<>();
+
   @Test
   void onlyReleasedIdentifiersContainRetiredWords() throws IOException {
     var findings = new TreeSet<String>();
@@ -127,7 +131,7 @@ class RetiredWordsTest {
         .filter(token -> token.start(1) >= 0)
         .map(MatchResult::group)
         .distinct()
-        .filter(identifier -> retiredWords(identifier).findAny().isPresent())
+        .filter(identifier -> HAS_RETIRED_WORD.computeIfAbsent(identifier, key -> retiredWords(key).findAny().isPresent()))
         .toList();
   }
 

@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import java.util.spi.ToolProvider;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The verdict of {@code ./dev test}: tools/TestReport.java on reports that the test writes. */
@@ -21,6 +23,15 @@ class TestReportTest {
       """;
 
   @TempDir private Path checkout = Path.of("");
+
+  @TempDir private static Path classes = Path.of("");
+
+  @BeforeAll
+  static void compileOnce() {
+    String[] words = {"-proc:none", "-d", classes.toString(), "../../tools/TestReport.java"};
+    assertThat(ToolProvider.findFirst("javac").orElseThrow().run(System.out, System.err, words))
+        .isZero();
+  }
 
   @Test
   void skippedTestsAreListed() throws Exception {
@@ -114,7 +125,8 @@ class TestReportTest {
         new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-XX:TieredStopAtLevel=1",
-            "../../tools/TestReport.java",
+            "--class-path=" + classes,
+            "TestReport",
             checkout.toString(),
             "the cost");
     builder.command().addAll(List.of(failures));

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whatever a file holds: diagnostics, never an exception, never a hang. */
@@ -139,6 +140,7 @@ final class MutationTest {
   }
 
   @Test
+  @Tag("rest")
   void exponentialLineExpansionTerminates() {
     StringBuilder text = new StringBuilder("$L0=\\\n foo\\\n bar\\\n\n");
     for (int i = 1; i < 40; i++) {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
  * time. A class with one instance for all its cases is admitted once.
  */
 @SuppressWarnings("exports") // a test class in an exported package: nobody sees it
-public abstract class Admission implements TestInstancePreConstructCallback {
+public class Admission implements TestInstancePreConstructCallback {
   /** Stands for two processors. */
   private static final int CAPACITY = 8;
 
@@ -29,8 +29,8 @@ public abstract class Admission implements TestInstancePreConstructCallback {
   /** Fair, so that light scenarios do not keep a heavy one waiting. */
   private static final Semaphore FREE = new Semaphore(CAPACITY, true);
 
-  /** Only the lab's own extensions admit scenarios. */
-  Admission() {}
+  /** Called by JUnit. */
+  public Admission() {}
 
   @Override
   public final ExtensionContextScope getTestInstantiationExtensionContextScope(

@@ -14,9 +14,11 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A demo stops with the daemon's own explanation when one of its directors cannot run. */
+@ExtendWith(Admission.class)
 @Tag("rest")
 class DemoWatchdogTest {
   private final ByteArrayOutputStream shown = new ByteArrayOutputStream();
@@ -39,6 +41,7 @@ class DemoWatchdogTest {
 
   @Test
   @Tag("netns")
+  @Tag("xdp")
   void aBackupThatExitsEndsTheDemo(@TempDir Path folder) throws IOException {
     Requirements.root();
     Path launcher =

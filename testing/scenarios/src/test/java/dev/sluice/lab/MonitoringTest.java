@@ -15,9 +15,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The alert rules of the package. */
+@ExtendWith(Admission.class)
 @Tag("rest")
 class MonitoringTest {
   private static final Path MONITORING = Path.of("../..", "packaging", "monitoring");
