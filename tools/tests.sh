@@ -10,7 +10,7 @@ rest_clangs='14 19'
 # A tier fails if it needs more than these. Unlike its time, they do not depend on the machine's speed.
 daemon_limit=26
 program_limit=750
-rest_daemon_limit=330
+rest_daemon_limit=300
 
 test_log=$root/.build/test.log
 tally=$root/.build/tally

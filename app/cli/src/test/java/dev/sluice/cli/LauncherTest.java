@@ -378,7 +378,9 @@ class LauncherTest {
     program("checkout/tools/compilers", "#!/bin/sh\nexit 1\n");
     program("bin/mvn", "#!/bin/sh\ncase $* in *verify* | *-Pcompiled*) exit 1 ;; esac\n");
     Said failed = dev("test", "rest");
-    assertThat(failed.out()).contains("in stage shared", "in stage computing", "in stage simulation", "the static checks");
+    assertThat(failed.out())
+        .contains(
+            "in stage shared", "in stage computing", "in stage simulation", "the static checks");
     assertThat(failed.out().contains("stage guest"))
         .isEqualTo(!failed.err().contains("stage guest: skipped"));
     assertThat(failed.out().contains("stage compilers"))

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -14,7 +15,6 @@ import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import java.util.HashMap;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -131,7 +131,9 @@ class RetiredWordsTest {
         .filter(token -> token.start(1) >= 0)
         .map(MatchResult::group)
         .distinct()
-        .filter(identifier -> HAS_RETIRED_WORD.computeIfAbsent(identifier, key -> retiredWords(key).findAny().isPresent()))
+        .filter(identifier ->
+            HAS_RETIRED_WORD.computeIfAbsent(
+                identifier, key -> retiredWords(key).findAny().isPresent()))
         .toList();
   }
 

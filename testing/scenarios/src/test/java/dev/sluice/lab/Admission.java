@@ -8,7 +8,8 @@ import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
 
 /**
  * Lets a scenario begin when its weight fits beside those that run. The weight follows from the
- * scenario's tags. The machine's speed and load play no part, so the limit is the same in every run.
+ * scenario's tags. The machine's speed and load play no part, so the limit is the same in every
+ * run.
  *
  * <p>The wait comes before JUnit creates the test's instance, so it does not count as the test's
  * time. A class with one instance for all its cases is admitted once.

@@ -554,7 +554,9 @@ public record StatusReport(
    * @param untold the number of packets that lost data or options, or were dropped, so that the
    *     client address which is passed to the server stays correct; null if there is no data plane,
    *     or if the daemon is older
-   * @param tablePending whether the data plane has yet to get the changes that earlier reports have shown: it is not loaded, is being enlarged, has refused them, or pauses after a slow update; null if the daemon is older
+   * @param tablePending whether the data plane has yet to get the changes that earlier reports have
+   *     shown: it is not loaded, is being enlarged, has refused them, or pauses after a slow
+   *     update; null if the daemon is older
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Plane(

@@ -409,8 +409,8 @@ public final class ServiceReconciler {
   // --- queries ---
 
   /**
-   * Returns whether the data plane has yet to get the table for the current pools. Services that
-   * it will never accept are a fault of the {@link PlaneState} instead.
+   * Returns whether the data plane has yet to get the table for the current pools. Services that it
+   * will never accept are a fault of the {@link PlaneState} instead.
    */
   public boolean isTablePending() {
     if (!loader.isOpen()) {

@@ -16,6 +16,7 @@ import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.testing.TestDirector;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
@@ -26,7 +27,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import dev.sluice.lvs.DataPlane;
 import org.junit.jupiter.api.Test;
 
 /** Changes of services on their way to the plane and the checks. */
