@@ -79,7 +79,12 @@ public final class Lab implements AutoCloseable {
     }
     Lab lab = new Lab(prefix, directory);
     lab.cleanups.push(new Cleanup("directory " + directory, () -> deleteTree(directory)));
-    Runtime.getRuntime().addShutdownHook(lab.hook);
+    try {
+      Runtime.getRuntime().addShutdownHook(lab.hook);
+    } catch (IllegalStateException exiting) {
+      lab.takeDown();
+      throw exiting;
+    }
     return lab;
   }
 
