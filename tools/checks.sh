@@ -68,15 +68,17 @@ build_tests() {
 when_idle=(setsid -w nice -n 19 chrt --idle 0 sh -c 'echo 19 >/proc/self/autogroup; exec "$@"' sh)
 
 # Checks all files, with the CPU time that the tests leave. It compiles a copy, as they use the classes.
+# It needs a shell of its own, which deletes the copy at its end.
 check_all() {
   local copy log=$root/.build/checks.log status=0
   copy=$(as_owner mktemp -d) || return
+  # shellcheck disable=SC2064 # The variable is gone when the shell exits.
+  trap "rm -rf ${copy@Q}" EXIT
   as_owner cp -r --parents pom.xml .mvn ./*/*/pom.xml ./*/*/src "$copy" || return
   # The copy has no tools/, so SLUICE_BUILD must turn off the profile plain-maven.
   # This Maven runs long enough for the optimizing JIT compiler to pay.
   (cd "$copy" && SLUICE_BUILD=whole MAVEN_OPTS="-XX:TieredStopAtLevel=4 ${MAVEN_OPTS:-}" as_owner "${when_idle[@]}" \
     mvn -B -ntp -T 2 --fail-at-end verify -DskipTests -Dexec.skip -Dmdep.skip) >"$log" 2>&1 || status=$?
-  rm -rf "$copy"
   sed -i "s|$copy|$root|g" "$log"
   [ $status = 0 ] || show_errors "$log"
   return $status

@@ -8,26 +8,26 @@ unfinished=$root/.build/unfinished-run
 # Set by begin_or_continue: whether this run records its progress, and whether it continues another.
 resumable='' continued=''
 
-# fingerprint WORD...: of the sources and these words. Fails outside a git checkout.
+# fingerprint WORD...: of the sources and these words. A log beside the sources is none. Fails outside a git checkout.
 fingerprint() {
-  local git=(git -c safe.directory='*')
+  local git=(git -c safe.directory='*') file
   "${git[@]}" rev-parse -q --verify HEAD >/dev/null 2>&1 || return 1
   {
     # A stage that is skipped for one user, or outside CI, counts as passed.
     echo "$* $EUID ${CI:-} ${CLANG:-}"
-    "${git[@]}" rev-parse 'HEAD^{tree}'
-    "${git[@]}" diff --binary HEAD
-    "${git[@]}" ls-files --others --exclude-standard | while IFS= read -r file; do
-      echo "$file"
-      cat -- "$file" 2>/dev/null || true
-    done
-  } | "${git[@]}" hash-object --stdin
+    { "${git[@]}" ls-files -z && "${git[@]}" ls-files -z --others --exclude-standard -- '*/*'; } | sort -z |
+      while IFS= read -rd '' file; do [ ! -f "$file" ] || printf '%s\0' "$file"; done | xargs -0r cksum
+  } | cksum
 }
 
 # begin_or_continue WORD...: continues only a run of the same sources with the same words, and sets seed to the run's.
 begin_or_continue() {
   local now
-  now=$(fingerprint "$@") || now=$$-$RANDOM
+  if ! now=$(fingerprint "$@"); then
+    say "this run cannot be continued after an interruption, because that needs a git checkout"
+    rm -rf "$unfinished"
+    now=none
+  fi
   resumable=1
   if [ "$(cat "$unfinished/fingerprint" 2>/dev/null)" = "$now" ]; then
     continued=1
@@ -38,6 +38,7 @@ begin_or_continue() {
     mkdir -p "$unfinished"
     echo $((RANDOM << 15 | RANDOM)) >"$unfinished/seed"
     : >"$unfinished/log"
+    : >"$unfinished/failures"
     echo "$now" >"$unfinished/fingerprint"
   fi
   # shellcheck disable=SC2034 # It is the result.
@@ -59,8 +60,19 @@ finished_classes() {
   done
 }
 
-# Whether a JVM of the interrupted run had crashed, which leaves no report.
-maven_had_failed() { grep -q 'BUILD FAILURE' "$unfinished/log"; }
+# add_failure TEXT: of a stage that has no reports. It remains a failure after an interruption.
+add_failure() {
+  failures+=("$1")
+  [ -z "$resumable" ] || echo "before the interruption, $1" >>"$unfinished/failures"
+}
+
+# Adds the failures of the interrupted run that no report shows, such as a JVM that has crashed.
+restore_failures() {
+  mapfile -t -O ${#failures[@]} failures <"$unfinished/failures"
+  cp "$unfinished/log" .build/interrupted.log
+  ! grep -q 'BUILD FAILURE' "$unfinished/log" ||
+    failures+=("before the interruption, Maven itself: see $root/.build/interrupted.log")
+}
 
 # once NAME COMMAND...: runs a stage that has no reports, unless it has passed before the interruption.
 once() {

@@ -50,7 +50,7 @@ lock_tests() {
   as_owner mkdir -p .build
   as_owner touch .build/test-lock
   exec 7<.build/test-lock
-  flock -n 7 || die "tests are already running in this checkout: wait for them, or use another clone"
+  flock -n 7 || die "tests are already running in this checkout ('fuser .build/test-lock' names the processes): wait for them, or use another clone"
 }
 
 # Forgets the last run, unless that was one of ./dev it. From here on, daemons and loaded programs are counted (Tally.java).
@@ -121,7 +121,6 @@ run_shared() {
 run_changed_long_tests() {
   local test tests reports=$reports/long
   tests=$(tools/long-tests choose 2>.build/long-tests.log) || failures+=("tools/long-tests choose")
-  cat .build/long-tests.log >&2
   [ -n "$tests" ] || return 0
   say "stage long, after $SECONDS s"
   maven_tests none -Pcompiled "-Dtest=${tests//$'\n'/,}" -Dsurefire.failIfNoSpecifiedTests=false \
@@ -168,10 +167,13 @@ count() { grep -cx "$1" "$tally" || true; }
 cpu_seconds() { sed 's/.*) //' /proc/$$/stat | awk '{ print int(($14 + $15) / 100) }'; }
 
 report_tests() {
-  end_resumable_run
+  local status=0
   SLUICE_REPORTS=$reports run_tool TestReport "$root" \
     "$SECONDS s, $(cpu_seconds) CPU seconds, $(count daemon) daemon starts, $(count program) program loads" \
-    "${failures[@]}"
+    "${failures[@]}" || status=$?
+  # A higher status is that of a signal.
+  [ $status -gt 1 ] || end_resumable_run
+  return $status
 }
 
 # Before Linux 6.9, a plane loads even the programs that it does not need.
@@ -212,7 +214,7 @@ run_rest() {
   SLUICE_BUILD=whole as_owner forwarding/plane-xdp/src/main/bpf/build.sh
   await_caches
   wait
-  once compilers run_compilers || failures+=("stage compilers: './dev compilers --only load $rest_clangs' repeats it")
+  once compilers run_compilers || add_failure "stage compilers: './dev compilers --only load $rest_clangs' repeats it"
   begin_run
   once guest run_guest 7<&- &
   guest=$!
@@ -220,10 +222,11 @@ run_rest() {
   # Not earlier: two Mavens can spoil each other's downloads.
   once checks check_all 7<&- &
   checks=$!
-  (priority=("${when_idle[@]}") && run_stage_apart simulation 1 "$@") 7<&- &
+  # Its Maven has its own session, so it can outlive a killed run. With descriptor 6, it then keeps the lock.
+  (priority=("${when_idle[@]}") && run_stage_apart simulation 1 "$@") 6<&7 &
   simulation=$!
   run_shared computing "$@"
-  wait $guest || failures+=("stage guest: './dev dist kernel --only quick 13' repeats it")
+  wait $guest || add_failure "stage guest: './dev dist kernel --only quick 13' repeats it"
   run_stage exclusive 1 "$@"
 }
 
@@ -245,7 +248,7 @@ add_options_of_it() {
   fi
   options+=(-DexcludedGroups=none -Dsluice.everyPair=true)
   [ -n "$continued" ] || return 0
-  ! maven_had_failed || failures+=("Maven itself, before the interruption")
+  restore_failures
   finished_classes >"$unfinished/classes"
   [ -s "$unfinished/classes" ] || return 0
   say "$(grep -c . "$unfinished/classes") classes have their results already"
@@ -276,6 +279,7 @@ run_suite() {
         failures+=("the limit of $rest_daemon_limit daemon starts: let scenarios share their daemons, or raise it in tools/tests.sh")
       run_changed_long_tests "$@"
       await_idle_jobs
+      cat .build/long-tests.log >&2
       ;;
   esac
   report_tests
@@ -356,6 +360,8 @@ run_tests() {
     case $word in --verbose) verbose=1 ;; -*) options+=("$word") ;; *) names+=("$word") ;; esac
   done
   trap 'end_descendants $$; restore_ownership' EXIT
+  # A JVM handles Ctrl-C and exits with a status, after which bash would go on to the next stage.
+  trap 'exit 130' INT
   case ${#names[@]}:$verb:${names[*]} in
     0:*) run_suite "$verb" "${options[@]}" ;;
     1:test:rest) run_suite rest "${options[@]}" ;;

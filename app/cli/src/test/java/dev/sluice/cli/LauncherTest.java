@@ -127,7 +127,8 @@ class LauncherTest {
             "touch",
             "true",
             "tail",
-            "tr",
+            "cksum",
+            "xargs",
             "paste",
             "renice",
             "chrt",
@@ -428,7 +429,7 @@ class LauncherTest {
       write("checkout/app/daemon/src/test/java/a/" + name + ".java", "@Tag(\"long\")\n");
     }
     Said said = dev("test", "rest");
-    assertThat(said.err()).containsPattern("left out .*\n  SlowestTest ");
+    assertThat(said.err()).containsPattern("left out .*\n  a.SlowestTest ");
     assertThat(said.out()).as("this Maven runs nothing").contains("a/SlowTest has no report");
     assertThat(stages()).hasSize(6).anyMatch(s -> s.contains("-Dtest=a/SlowTest,a/SlowerTest "));
   }
@@ -442,13 +443,14 @@ class LauncherTest {
     Path excluded = checkout.resolve(".build/unfinished-run/classes");
     String seed = interruptedRun().replaceFirst("(?s).*(-Dsluice.seed=\\d+).*", "$1");
     assertThat(dev("test").status()).as("another run in between").isZero();
+    write("checkout/nohup.out", "a log");
     assertThat(dev("it", "daemon").status()).as("another run in between").isZero();
 
     assertThat(interruptedRun()).contains("continuing the interrupted run", seed + " ");
     assertThat(excluded).hasContent("a/DoneTest.java");
     assertThat(stages().getLast()).contains("-Dsurefire.excludesFile=" + excluded);
 
-    write("checkout/README.md", "changed");
+    write("checkout/pom.xml", "changed");
     assertThat(interruptedRun()).contains("beginning again");
     assertThat(stages().getLast()).doesNotContain("excludesFile");
 
@@ -457,6 +459,34 @@ class LauncherTest {
         .as("after a whole run")
         .doesNotContain("continuing", "passed before");
     assertThat(stages().getLast()).doesNotContain("excludesFile");
+  }
+
+  @Test
+  void aStageThatHasFailedBeforeTheInterruptionIsNotForgotten() throws Exception {
+    needsRoot();
+    installEverything();
+    write("checkout/.gitignore", ".build\ntarget\nrepaired\n");
+    program("checkout/tools/compilers", "#!/bin/sh\ntest -e repaired\n");
+    git("init -q -b main; git add .; git commit -qm one");
+    interruptedRun();
+    write("checkout/repaired", "");
+    assertThat(dev("it").out()).contains("before the interruption, stage compilers");
+  }
+
+  @Test
+  void ctrlCEndsTheRunAlthoughMavenHandlesIt() throws Exception {
+    installEverything();
+    program(
+        "bin/mvn",
+        Files.readString(folder.resolve("bin/mvn"))
+            + "case $* in *-Pcompiled*) trap 'exit 130' INT; kill -INT 0 ;; esac\n");
+    // Bash goes on if the last program that it waits for does not die of the signal.
+    program("bin/sed", "#!/bin/sh\ntrap '' INT\nexec " + folder + "/tools/sed \"$@\"\n");
+    String jdk = "JAVA_HOME=" + folder + "/jdk";
+    Said said = run("setsid", "-w", "env", "--default-signal=INT", jdk, "./dev", "it");
+    assertThat(said.status()).isEqualTo(130);
+    assertThat(stages()).hasSize(1);
+    assertThat(checkout.resolve(".build/unfinished-run")).exists();
   }
 
   /** Runs ./dev it, and kills it in the last stage, which has finished one of three reports. */

@@ -76,7 +76,9 @@ class LongTestsTest {
     write("testing/long-times", "250 a/MixedTest#first\r\n250 a/MixedTest#second\r\n");
     writeTest("MixedTest", MIXED.replace("three();", "four();"));
     assertThat(choose()).containsExactly("a/MixedTest#second");
-    assertThat(folder.resolve("err")).content().containsPattern("left out .*\n  MixedTest#first ");
+    assertThat(folder.resolve("err"))
+        .content()
+        .containsPattern("left out .*\n  a.MixedTest#first ");
 
     writeTest("MixedTest", MIXED.replace("    one();\n", ""));
     assertThat(choose()).containsExactly("a/MixedTest#first");
@@ -108,6 +110,15 @@ class LongTestsTest {
     checkout = folder.resolve("shallow");
     assertThat(choose()).containsExactly("a/NewTest");
     assertThat(folder.resolve("err")).content().contains("git fetch --deepen");
+  }
+
+  @Test
+  void aMistakeInTheTimesIsNamedInAnyFolder() throws Exception {
+    write("testing/long-times", "\uFEFF9.5 a/SlowTest\n100 MixedTest\n");
+    assertThat(shell("cd app; '" + TOOL + "' choose 2>&1 || echo failed"))
+        .satisfiesExactly(
+            message -> assertThat(message).startsWith("testing/long-times:2: "),
+            status -> assertThat(status).isEqualTo("failed"));
   }
 
   @Test
