@@ -59,10 +59,9 @@
     <jit.rounds>4</jit.rounds>
     <!-- Tests of one module can be narrowed by tag: -Dgroups=netns, -DexcludedGroups=long -->
     <excludedGroups>long</excludedGroups>
-    <!-- ./dev test has stages (tools/tests.sh). A module chooses its stage by its skipTests. -->
+    <!-- ./dev test has four stages (tools/tests.sh). A module chooses its stage by its skipTests. -->
     <skip.shared>false</skip.shared>
     <skip.computing>false</skip.computing>
-    <skip.simulation>false</skip.simulation>
     <skip.timed>false</skip.timed>
     <skip.exclusive>false</skip.exclusive>
     <skipTests>${skip.shared}</skipTests>

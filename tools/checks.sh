@@ -62,11 +62,6 @@ build_tests() {
   exec 8<&-
 }
 
-# A command behind these words gets only the CPU time that others leave. Where the kernel schedules by groups, a
-# priority ranks a process only within its own: sched(7).
-# shellcheck disable=SC2016 # The inner shell expands it.
-when_idle=(setsid -w nice -n 19 chrt --idle 0 sh -c 'echo 19 >/proc/self/autogroup; exec "$@"' sh)
-
 # Checks all files, with the CPU time that the tests leave. It compiles a copy, as they use the classes.
 # It needs a shell of its own, which deletes the copy at its end.
 check_all() {
@@ -76,8 +71,10 @@ check_all() {
   trap "rm -rf ${copy@Q}" EXIT
   as_owner cp -r --parents pom.xml .mvn ./*/*/pom.xml ./*/*/src "$copy" || return
   # The copy has no tools/, so SLUICE_BUILD must turn off the profile plain-maven.
-  # This Maven runs long enough for the optimizing JIT compiler to pay.
-  (cd "$copy" && SLUICE_BUILD=whole MAVEN_OPTS="-XX:TieredStopAtLevel=4 ${MAVEN_OPTS:-}" as_owner "${when_idle[@]}" \
+  # Where the kernel schedules by groups, a priority ranks a process only within its own: sched(7).
+  # shellcheck disable=SC2016 # The inner shell expands it.
+  (cd "$copy" && SLUICE_BUILD=whole as_owner setsid -w nice -n 19 chrt --idle 0 \
+    sh -c 'echo 19 >/proc/self/autogroup; exec "$@"' sh \
     mvn -B -ntp -T 2 --fail-at-end verify -DskipTests -Dexec.skip -Dmdep.skip) >"$log" 2>&1 || status=$?
   sed -i "s|$copy|$root|g" "$log"
   [ $status = 0 ] || show_errors "$log"

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Runs tests for ./dev, in the checkout's top folder. Sourced after checks.sh. Needs $words: those of ./dev.
 : "${root:?}"
-declare -a words when_idle
+declare -a words
 . "$root/tools/resume.sh"
 
 # The second tier builds and loads the BPF programs with the oldest tested clang, and with Debian 13's.
@@ -14,9 +14,6 @@ rest_daemon_limit=300
 
 test_log=$root/.build/test.log
 tally=$root/.build/tally
-
-# The words before mvn.
-priority=()
 
 # The folder of the reports in each module's target.
 reports=surefire-reports
@@ -76,7 +73,7 @@ show_tests() {
 maven_tests() {
   local modules
   read -ra modules <<<"$1"
-  SLUICE_BUILD=whole "${priority[@]}" mvn -B -ntp package -Dunchecked --fail-at-end -Dmaven.test.failure.ignore=true \
+  SLUICE_BUILD=whole mvn -B -ntp package -Dunchecked --fail-at-end -Dmaven.test.failure.ignore=true \
     "-Dsluice.reports=$reports" "${@:2}" 2>&1 7<&- | tee -a "$test_log" ${resumable:+"$unfinished/log"} |
     show_tests "${modules[@]}"
   return "${PIPESTATUS[0]}"
@@ -88,33 +85,30 @@ stage_modules() {
     awk -F/ '{ printf "%s ", $3 }'
 }
 
-# run_stage 'NAME...' MODULES-AT-A-TIME OPTION...
+# run_stage NAME MODULES-AT-A-TIME OPTION...
 run_stage() {
-  local stage tested='' skips=()
-  for stage in timed shared computing simulation exclusive; do
-    if [[ " $1 " == *" $stage "* ]]; then tested+=$(stage_modules $stage); else skips+=("-Dskip.$stage=true"); fi
+  local stage skips=()
+  for stage in timed shared computing exclusive; do
+    [ "$stage" = "$1" ] || skips+=("-Dskip.$stage=true")
   done
   say "stage $1, after $SECONDS s"
-  maven_tests "$tested" -Pcompiled -T "$2" "${skips[@]}" "${@:3}" && return
+  maven_tests "$(stage_modules "$1")" -Pcompiled -T "$2" "${skips[@]}" "${@:3}" && return
   tail -n 40 "$test_log" >&2
   failures+=("Maven itself, in stage $1: see $test_log")
 }
 
-# run_stage_apart WORD...: run_stage for a background job, which can only report a failure by its status.
-run_stage_apart() {
-  local failures=()
-  run_stage "$@"
-  [ ${#failures[@]} = 0 ]
-}
-
-# run_shared 'STAGE...' OPTION...: Maven tests a module only after those that it needs, which mostly wait. A second
-# one, for these stages, need not.
+# Maven tests a module only after those that it needs, which mostly wait. A second one need not.
 run_shared() {
-  local apart priority=(nice -n 5)
-  run_stage_apart "$1" 2 "${@:2}" &
-  apart=$! priority=()
-  run_stage shared 3 "${@:2}"
-  wait $apart || failures+=("Maven itself, in stage $1: see $test_log")
+  local computing
+  (
+    before=${#failures[@]}
+    renice -n 5 $BASHPID >/dev/null || true
+    run_stage computing 2 "$@"
+    [ ${#failures[@]} = "$before" ]
+  ) &
+  computing=$!
+  run_stage shared 3 "$@"
+  wait $computing || failures+=("Maven itself, in stage computing: see $test_log")
 }
 
 # The long tests whose source has changed. They run after the others, so that those meet the same load in every run.
@@ -196,15 +190,15 @@ run_first() {
   begin_run
   set -- '-DexcludedGroups=rest | long' -Djit.rounds=1 "$@"
   run_stage timed 2 "$@"
-  run_shared 'computing simulation' "$@"
+  run_shared "$@"
   wait $caches
   run_stage exclusive 1 "$@"
   (($(count daemon) <= daemon_limit)) && { loads_all_programs || (($(count program) <= program_limit)); } ||
     failures+=("the limit of $daemon_limit daemon starts and $program_limit program loads: tag a test 'rest', or raise it in tools/tests.sh")
 }
 
-# run_rest OPTION...: the tests that the options choose, other compilers and the guest. The static checks of all
-# files and the simulator fill the time that the other tests leave idle; await_idle_jobs waits for them.
+# run_rest OPTION...: the tests that the options choose, other compilers and the guest. It begins the static checks
+# of all files, for which await_checks waits.
 run_rest() {
   local guest
   fetch_test_tools &
@@ -222,17 +216,13 @@ run_rest() {
   # Not earlier: two Mavens can spoil each other's downloads.
   once checks check_all 7<&- &
   checks=$!
-  # Its Maven has its own session, so it can outlive a killed run. With descriptor 6, it then keeps the lock.
-  (priority=("${when_idle[@]}") && run_stage_apart simulation 1 "$@") 6<&7 &
-  simulation=$!
-  run_shared computing "$@"
+  run_shared "$@"
   wait $guest || add_failure "stage guest: './dev dist kernel --only quick 13' repeats it"
   run_stage exclusive 1 "$@"
 }
 
-await_idle_jobs() {
-  say "waiting for the simulator and the static checks, after $SECONDS s"
-  wait "$simulation" || failures+=("Maven itself, in stage simulation: see $test_log")
+await_checks() {
+  say "the end of the static checks, after $SECONDS s"
   wait "$checks" || failures+=("the static checks: see $root/.build/checks.log")
 }
 
@@ -257,7 +247,7 @@ add_options_of_it() {
 
 # run_suite VERB OPTION...
 run_suite() {
-  local verb=$1 checks simulation
+  local verb=$1 checks
   shift
   case $verb in it | rest) prepare_machine lint rest ;; *) prepare_machine ;; esac
   lock_tests
@@ -270,7 +260,7 @@ run_suite() {
     it)
       add_options_of_it
       run_rest "${options[@]}"
-      await_idle_jobs
+      await_checks
       ;;
     rest)
       run_rest -Dgroups=rest -DexcludedGroups=long "$@"
@@ -278,7 +268,7 @@ run_suite() {
       (($(count daemon) <= rest_daemon_limit)) ||
         failures+=("the limit of $rest_daemon_limit daemon starts: let scenarios share their daemons, or raise it in tools/tests.sh")
       run_changed_long_tests "$@"
-      await_idle_jobs
+      await_checks
       cat .build/long-tests.log >&2
       ;;
   esac

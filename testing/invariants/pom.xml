@@ -10,7 +10,7 @@
   <artifactId>sluice-invariants</artifactId>
 
   <properties>
-    <skipTests>${skip.simulation}</skipTests>
+    <skipTests>${skip.computing}</skipTests>
     <!-- Its tests compute for minutes. -->
     <jit.level>4</jit.level>
     <!-- As for ./dev sim: less inlining shortens the warm-up. -->

@@ -3,23 +3,10 @@ package dev.sluice.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileTime;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Assumptions;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** How {@code ./dev test} and {@code ./dev it} choose, run and continue the tests. */
@@ -111,7 +98,7 @@ class TestTiersTest extends SmallCheckout {
     Files.delete(folder.resolve("maven-calls"));
     assertThat(dev("test", "rest", "--verbose").out()).contains("[INFO]");
     assertThat(stages())
-        .hasSize(5)
+        .hasSize(4)
         .allMatch(s -> s.endsWith("-Dgroups=rest -DexcludedGroups=long"));
     assertThat(mavenCalls()).filteredOn(call -> !call.contains("-Dunchecked")).hasSize(1);
   }
@@ -126,9 +113,7 @@ class TestTiersTest extends SmallCheckout {
     program("checkout/tools/compilers", "#!/bin/sh\nexit 1\n");
     program("bin/mvn", "#!/bin/sh\ncase $* in *verify* | *-Pcompiled*) exit 1 ;; esac\n");
     Said failed = dev("test", "rest");
-    assertThat(failed.out())
-        .contains(
-            "in stage shared", "in stage computing", "in stage simulation", "the static checks");
+    assertThat(failed.out()).contains("in stage shared", "in stage computing", "the static checks");
     assertThat(failed.out().contains("stage guest"))
         .isEqualTo(!failed.err().contains("stage guest: skipped"));
     assertThat(failed.out().contains("stage compilers"))
@@ -178,7 +163,7 @@ class TestTiersTest extends SmallCheckout {
     Said said = dev("test", "rest");
     assertThat(said.err()).containsPattern("left out .*\n  a.SlowestTest ");
     assertThat(said.out()).as("this Maven runs nothing").contains("a/SlowTest has no report");
-    assertThat(stages()).hasSize(6).anyMatch(s -> s.contains("-Dtest=a/SlowTest,a/SlowerTest "));
+    assertThat(stages()).hasSize(5).anyMatch(s -> s.contains("-Dtest=a/SlowTest,a/SlowerTest "));
   }
 
   @Test
@@ -243,7 +228,7 @@ class TestTiersTest extends SmallCheckout {
         "bin/mvn",
         maven
             + """
-            case $* in *-Dskip.timed=true*-Dskip.shared=true*-Dskip.computing=true*-Dskip.simulation=true*)
+            case $* in *-Dskip.timed=true*-Dskip.shared=true*-Dskip.computing=true*)
               mkdir -p app/daemon/target/it-reports && cd app/daemon/target/it-reports
               echo '<testsuite></testsuite>' >TEST-a.DoneTest.xml
               echo '<testsuite><testcase' >TEST-a.HalfTest.xml
