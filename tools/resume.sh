@@ -8,7 +8,8 @@ unfinished=$root/.build/unfinished-run
 # Set by begin_or_continue: whether this run records its progress, and whether it continues another.
 resumable='' continued=''
 
-# fingerprint WORD...: of the sources and these words. A log beside the sources is none. Fails outside a git checkout.
+# fingerprint WORD...: prints a checksum of the sources and these words. It ignores untracked files in the top folder,
+# such as nohup.out. Fails outside a git checkout.
 fingerprint() {
   local git=(git -c safe.directory='*') file
   "${git[@]}" rev-parse -q --verify HEAD >/dev/null 2>&1 || return 1

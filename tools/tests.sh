@@ -50,7 +50,8 @@ lock_tests() {
   flock -n 7 || die "tests are already running in this checkout ('fuser .build/test-lock' names the processes): wait for them, or use another clone"
 }
 
-# Forgets the last run, unless that was one of ./dev it. From here on, daemons and loaded programs are counted (Tally.java).
+# Deletes the reports of the last run, except those of ./dev it. From here on, TestCostCounter.java counts the
+# daemons and the loaded programs.
 begin_run() {
   rm -rf ./*/*/target/surefire-reports
   : >"$test_log"
