@@ -74,13 +74,17 @@ static __always_inline bool migrate_is_served_by_peer(struct conn *conn)
  * The peer would not have allocated a port that it considered in use. It may have evicted the owner's entry, if that
  * was a handshake, a closing connection or a UDP flow. If the peer serves the owner's service, it may also have seen
  * the end of an established owner, whose report was lost or has yet to arrive here. Unless the owner is closed, its
- * last packet must not be later than that of `flow`.
+ * last packet must not be later than that of `flow`, which could otherwise be a late copy. A copy is not seconds late,
+ * so an owner that has been idle for that long is one that the serving peer does not have, and yields in any case.
  */
 static __always_inline bool migrate_owner_yields_lport(struct conn *conn, struct flow *flow)
 {
 	__u32 state = conn_state(READ_ONCE(conn->meta));
 	__s32 older_by = flow->last_seen - READ_ONCE(conn->last_seen);
 
+	if ((__s32)(flow->now - READ_ONCE(conn->last_seen)) > (__s32)SECONDS(5) &&
+	    !(config.knobs & KNOB_AWAITING_SYNC) && migrate_is_served_by_peer(conn))
+		return true;
 	if (state_is_half_open(state))
 		return older_by >= 0;
 	if (state_is_closed(state) || (older_by >= 0 && migrate_is_served_by_peer(conn)))

@@ -12,6 +12,7 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.lvs.contract.SampleServices;
@@ -26,6 +27,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.AutoClose;
@@ -33,6 +35,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Whoever takes over goes on with the same local ports, or the servers would refuse. */
@@ -326,6 +329,35 @@ class FullNatTakeoverTest {
       assertThat(store.insert(shared(one.plane().connectionStore())))
           .isEqualTo(new ConnectionStore.InsertResult(CLIENTS, 0, 0));
       assertThat(continued(other.xdp())).isEqualTo(seen);
+    }
+  }
+
+  /**
+   * A former master has given the port to a handshake that never completed, and its successor has
+   * an older connection on it. A young handshake may instead be the successor's own, and newer than
+   * the copy.
+   */
+  @ParameterizedTest
+  @CsvSource({"600, true", "100, false"})
+  void theMastersIdleConnectionGetsItsPortFromAStaleEntry(int entryIdle, boolean getsPort) {
+    PlaneOptions options = plain.withFullNat(true);
+    try (DetachedPlane master = planes.detached(options);
+        DetachedPlane backup = planes.detached(options)) {
+      master.apply(table());
+      backup.apply(table());
+      String ends = seen(master.xdp(), 1, Frame.SYN);
+      assertThat(seen(master.xdp(), 1, Frame.ACK)).isEqualTo(ends);
+      SyncedConnection copy = shared(master.plane().connectionStore()).getFirst();
+      var stale =
+          new SyncedConnection(
+              copy.server(), 0, 0x0a000063, 99, ConnectionState.SYN_RECV, entryIdle, copy.detail());
+      ConnectionStore store = backup.plane().connectionStore();
+      var servedByPeer = Set.of(copy.server().service());
+      assertThat(store.insert(List.of(stale), servedByPeer).inserted()).isOne();
+
+      assertThat(store.insert(List.of(copy.agedBy(2_000)), servedByPeer).inserted())
+          .isEqualTo(getsPort ? 1 : 0);
+      assertThat(seen(backup.xdp(), 1, Frame.ACK)).isEqualTo(getsPort ? ends : "");
     }
   }
 
