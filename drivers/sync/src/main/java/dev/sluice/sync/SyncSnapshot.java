@@ -116,6 +116,12 @@ public record SyncSnapshot(
       return isKeepingUp() && gap == Gap.NONE;
     }
 
+    /** Returns whether connections are on their way that the receiver should already have. */
+    public boolean isCatchingUp() {
+      // A link that waits for a data plane has a reason, and transfers nothing.
+      return lagging || (stage == Stage.SNAPSHOT && reason.isEmpty());
+    }
+
     /** Returns whether the receiver gets all connections in time, and has the capacity for them. */
     public boolean isKeepingUp() {
       return stage == Stage.IN_STEP && describeShortfall() == null;

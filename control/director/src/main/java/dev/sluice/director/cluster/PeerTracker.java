@@ -49,6 +49,9 @@ public final class PeerTracker {
   private List<InetAddress> unlisted = List.of();
   private long updatedAtNanos;
 
+  /** When an update last replaced a state in which a link was catching up. */
+  private long caughtUpAtNanos = Long.MIN_VALUE;
+
   /**
    * The peers that are on standby: they have handed their VIPs over in a switchover, and do not
    * preempt. Their summary shows them as drained, just as after {@code drain director}, so only the
@@ -85,6 +88,7 @@ public final class PeerTracker {
 
   /** Replaces the state of all peers. */
   public void on(DirectorInput.Peers input, ClockReading now) {
+    caughtUpAtNanos = isCatchingUp() ? now.nanos() : caughtUpAtNanos;
     all = activeSettings == null ? List.of() : input.peers();
     unlisted = activeSettings == null ? List.of() : input.unlisted();
     updatedAtNanos = now.nanos();
@@ -185,6 +189,20 @@ public final class PeerTracker {
       }
     }
     return !all.isEmpty();
+  }
+
+  /** Returns whether a link has been copying a whole table, or lagging, after the given time. */
+  public boolean wasCatchingUpAfter(long nanos) {
+    return caughtUpAtNanos > nanos || isCatchingUp();
+  }
+
+  private boolean isCatchingUp() {
+    for (Peer peer : all) {
+      if (peer.inbound().isCatchingUp() || peer.outbound().isCatchingUp()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Returns whether any peer reports a handover of VIPs. */

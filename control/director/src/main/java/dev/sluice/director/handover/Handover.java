@@ -84,6 +84,7 @@ public final class Handover {
   private final AutomaticUndrain automaticUndrain;
   private final DrainKeeper drainKeeper;
   private final ConcurrentHandoverRule concurrent;
+  private final CatchUpWait catchUp;
   private final FloatingIpHandoverRules floating;
 
   /** The rules for handing the VIPs over before the daemon stops. */
@@ -148,6 +149,7 @@ public final class Handover {
     this.automaticUndrain = new AutomaticUndrain(context);
     this.drainKeeper = new DrainKeeper(context);
     this.concurrent = new ConcurrentHandoverRule(context);
+    this.catchUp = new CatchUpWait(context.peers(), stop);
     this.floating = floating;
     this.stop = stop;
     this.lastRequestId = seed;
@@ -242,6 +244,7 @@ public final class Handover {
       return null;
     }
     command = queue.poll();
+    catchUp.onCommand(operatorCommand() != null, now);
     return requestHealthReports(now);
   }
 
@@ -298,10 +301,10 @@ public final class Handover {
         }
         yield respond(outcome);
       }
-      case HandoverDecision.Wait(HandoverDecision onTimeout) ->
-          now.nanos() < evaluating.deadline()
-              ? evaluating
-              : applyDecision(onTimeout, evaluating, now);
+      case HandoverDecision.Wait _ when now.nanos() < evaluating.deadline() -> evaluating;
+      case HandoverDecision.Wait(HandoverDecision.Finish _) when catchUp.excuses(evaluating, now) ->
+          requestHealthReports(now);
+      case HandoverDecision.Wait(var onTimeout) -> applyDecision(onTimeout, evaluating, now);
     };
   }
 

@@ -19,6 +19,7 @@ import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.director.testing.TestPair;
 import dev.sluice.sync.DirectorHealthReport;
+import dev.sluice.sync.SyncSnapshot.Stage;
 import dev.sluice.vrrp.VrrpState;
 import java.util.List;
 import java.util.Objects;
@@ -26,6 +27,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Each planned handover compares the successor's services with ours. */
@@ -235,6 +237,19 @@ class RefusalsTest {
     assertThat(said.reasons())
         .startsWith(LB2 + "did not report the health of its services in time");
     assertThat(Said.of(pair.order(verb.order(true, false))).result()).isEqualTo("done");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"8000, done", "20000, refused"})
+  void aCommandWaitsForTheCopyThatFollowsAMove(long copyMillis, String result) {
+    TestPair pair = Verb.SWITCHOVER.pair(service());
+    assertThat(Said.of(pair.order(Verb.SWITCHOVER.order(false, false))).result()).isEqualTo("done");
+    long moved = pair.millisPassed;
+    pair.stageAtMillis = millis -> millis < moved + copyMillis ? Stage.SNAPSHOT : Stage.IN_STEP;
+
+    var back = new HandoverCommand.Switchover(new SwitchoverOrder("web", null, true, false), false);
+    assertThat(Said.of(pair.order(back)).result()).isEqualTo(result);
+    assertThat(pair.millisPassed - moved).isBetween(8_000L, 14_000L);
   }
 
   @Test

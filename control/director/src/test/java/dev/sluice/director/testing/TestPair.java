@@ -11,6 +11,7 @@ import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpState;
 import java.util.Objects;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,11 @@ public final class TestPair {
 
   /** What {@link #a} hears of the summary of {@link #b}. */
   public UnaryOperator<DirectorSummary> fromB = summary -> summary;
+
+  /** The stage in which the link from {@link #b} to {@link #a} is, by the time that has passed. */
+  public LongFunction<SyncSnapshot.Stage> stageAtMillis = _ -> SyncSnapshot.Stage.IN_STEP;
+
+  public long millisPassed;
 
   /** Starts both, with {@code connection_sync}; {@link #a} is MASTER, and all servers are up. */
   public TestPair(String ofA, String ofB) {
@@ -35,7 +41,8 @@ public final class TestPair {
   /** Lets time pass. If one leaves the mastership or takes it, the other follows. */
   public void pass(long millis) {
     for (long done = 0; done < millis; done += 100) {
-      a.hear(TestDirector.peer(SyncSnapshot.Stage.IN_STEP, fromB.apply(b.told())));
+      millisPassed += 100;
+      a.hear(TestDirector.peer(stageAtMillis.apply(millisPassed), fromB.apply(b.told())));
       b.hear(TestDirector.peer(SyncSnapshot.Stage.IN_STEP, a.told()));
       a.pass(100);
       b.pass(100);

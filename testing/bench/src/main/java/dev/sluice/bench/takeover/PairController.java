@@ -154,20 +154,8 @@ final class PairController {
           {"verb":"switchover","switchover":{"instance":"%s","back":%s}}\
           """
               .formatted(family.optionName(), back);
-      LenientJson response = master.send(command);
-      // After the previous move the whole table is copied, and the peer's report waits behind it.
-      if (response.text().contains("did not report the health of its services in time")) {
-        network.lab.await(
-            "both directors to be in sync", () -> isInSync(master) && isInSync(backup));
-        response = master.send(command);
-      }
-      expect(master, command, response, "done");
+      request(master, command, "done");
     }
-  }
-
-  private static boolean isInSync(LabDirector director) {
-    BenchRun.sleep(POLL_INTERVAL);
-    return hasPeerInSync(director.send(STATUS_WITHOUT_SERVICES));
   }
 
   private static boolean hasPeerInSync(LenientJson status) {
@@ -177,11 +165,7 @@ final class PairController {
 
   /** Sends a command to the control socket, which spares the start of a JVM during the traffic. */
   private static void request(LabDirector director, String request, String expectedResult) {
-    expect(director, request, director.send(request), expectedResult);
-  }
-
-  private static void expect(
-      LabDirector director, String request, LenientJson response, String expectedResult) {
+    LenientJson response = director.send(request);
     if (!response.get("result").text().equals(expectedResult)) {
       throw new LabException(
           "%s answered %s with %s".formatted(director, request, response.text()));
