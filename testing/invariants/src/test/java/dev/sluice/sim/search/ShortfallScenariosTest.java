@@ -46,9 +46,10 @@ class ShortfallScenariosTest {
     RunCoverage found =
         play(
             ClusterLayout.of(kind, 2, ClusterLayout.Option.CONNECTION_SYNC),
-            Fault.of(shortfall, 1, 20, 40),
-            Fault.of(order, 0, 30, 36),
-            Fault.of(order, 0, 55, 75));
+            // It outlasts the 12 s for which a command waits for the peer to catch up.
+            Fault.of(shortfall, 1, 20, 50),
+            Fault.of(order, 0, 30, 46),
+            Fault.of(order, 0, 65, 85));
 
     assertThat(found.count(CoveragePoint.HANDOVER_REFUSED)).isEqualTo(SEEDS);
     assertThat(found.count(CoveragePoint.HANDOVER_DONE)).isEqualTo(SEEDS);
