@@ -60,7 +60,10 @@ final class EffectExecutor {
       case DirectorEffect.SendGratuitousArp e ->
           e.instances().forEach(subsystems.vrrp::announceOnce);
       case DirectorEffect.RunBfd e -> subsystems.bfd.apply(e.sessions());
-      case DirectorEffect.PublishVrrpRoles e -> subsystems.syncDaemons.updateRoles(e.masters());
+      case DirectorEffect.PublishVrrpRoles e -> {
+        subsystems.syncDaemons.updateRoles(e.masters());
+        subsystems.plane.setVrrpRoles(e.masters());
+      }
       case DirectorEffect.AllocateAddresses e -> subsystems.kubernetes.allocates(e.allocates());
       case DirectorEffect.SetSyncScope e -> subsystems.sync.setSyncScope(e.scope());
       case DirectorEffect.PublishSummary e -> subsystems.sync.publishSummary(e.summary());

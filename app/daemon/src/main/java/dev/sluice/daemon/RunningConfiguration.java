@@ -211,11 +211,7 @@ final class RunningConfiguration {
    * about this host and the previous daemon.
    */
   private void configureDirector(Configuration next) {
-    if (next.connectionSync() != null && subsystems.planeChoice.forbidsConnectionSync()) {
-      subsystems.advertKeys.read(next.connectionSync().key());
-    } else {
-      subsystems.advertKeys.cancel();
-    }
+    subsystems.plane.configureLink(next);
     var predecessor =
         new DirectorEnvironment.Predecessor(
             subsystems.plane.isLeftBehind(),
@@ -227,7 +223,7 @@ final class RunningConfiguration {
         new DirectorEnvironment(
             HostName.ofKernel(),
             predecessor,
-            !subsystems.planeChoice.forbidsConnectionSync(),
+            !(next.hasSyncDaemon() && next.hasServices() && subsystems.planeChoice.isIpvs()),
             next.announce() == null ? Map.of() : subsystems.announcements.inheritedRoutes());
     subsystems.director.process(
         subsystems.kubernetes.input(),

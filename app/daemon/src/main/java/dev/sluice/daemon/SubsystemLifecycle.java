@@ -197,7 +197,6 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
             subsystems::pollVrrpState,
             subsystems.conflictMonitor::tick,
             subsystems.loopback::tick,
-            subsystems.advertKeys::tick,
             subsystems.vrrp::tick,
             subsystems.director::retryFailedEffect,
             subsystems.bfd::tick,

@@ -37,7 +37,6 @@ import dev.sluice.daemon.process.HeapReclaimer;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.reload.ClientLossMonitor;
 import dev.sluice.daemon.reload.ReloadControlFiles;
-import dev.sluice.daemon.sync.AdvertKeyReader;
 import dev.sluice.daemon.sync.ConnectionSyncService;
 import dev.sluice.daemon.vrrp.VrrpService;
 import dev.sluice.diagnose.splitbrain.SplitBrainWatch;
@@ -114,7 +113,6 @@ final class Subsystems {
   final VrrpService vrrp;
   final BfdService bfd;
   final ConnectionSyncService sync;
-  final AdvertKeyReader advertKeys;
   final RouteAnnouncementService announcements;
   final ServiceDiagnostics serviceMonitor;
   final ServiceStateSources serviceFacts;
@@ -177,7 +175,6 @@ final class Subsystems {
     sync =
         new ConnectionSyncService(
             director, coreExecutor, plane::get, this::append, this::localTraffic, vrrp::copyKeys);
-    advertKeys = new AdvertKeyReader(vrrp::copyKeys);
     announcements = new RouteAnnouncementService(director, this::append);
     serviceMonitor =
         new ServiceDiagnostics(

@@ -54,7 +54,7 @@ class IpvsLintTest {
         .satisfies(d -> {
           assertThat(d.code()).isEqualTo(code);
           assertThat(d.message()).contains("192.0.2.10", words);
-          assertThat(d.remedy()).contains("lvs_plane xdp");
+          assertThat(d.remedy()).isNotEmpty().doesNotContain("xdp", "eBPF");
         });
     assertThat(loaded.firstIpvsLimitation().isPresent())
         .isEqualTo(code.equals(LoadResult.UNSERVED_BY_IPVS));
@@ -99,12 +99,6 @@ class IpvsLintTest {
   }
 
   @Test
-  void withoutServicesDirectorsStillKnowOfEachOther() {
-    assertThat(load("connection_sync {\n key /etc/sluice/key\n peer 192.0.2.2\n}\n").onIpvs())
-        .isEmpty();
-  }
-
-  @Test
   void linesElsewhere() {
     String text =
         """
@@ -125,8 +119,7 @@ class IpvsLintTest {
         """;
     assertThat(load(text).onIpvs())
         .extracting(d -> String.valueOf(d.position()))
-        .containsExactlyInAnyOrder(
-            "test.conf:2:3", "test.conf:3:3", "test.conf:5:1", "test.conf:9:1");
+        .containsExactlyInAnyOrder("test.conf:2:3", "test.conf:3:3", "test.conf:9:1");
     assertThat(load(text).firstIpvsLimitation().orElseThrow().message()).contains("has match");
   }
 

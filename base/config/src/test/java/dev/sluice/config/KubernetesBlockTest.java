@@ -47,8 +47,7 @@ class KubernetesBlockTest {
         .map(Diagnostic::message)
         .containsExactlyInAnyOrder(
             "kubernetes has method nodeport, which the kernel's IPVS does not support",
-            "kubernetes has lb_algo maglev, which the kernel's IPVS does not support",
-            "the kernel's IPVS cannot share its connections by connection_sync");
+            "kubernetes has lb_algo maglev, which the kernel's IPVS does not support");
   }
 
   @Test

@@ -223,7 +223,7 @@ public final class Director {
   private void configure(DirectorInput.Configured input, ClockReading now) {
     Configuration next = input.configuration();
     DirectorEnvironment environment = input.environment();
-    parts.peers().configure(next, environment.canSync());
+    parts.peers().configure(next, environment.linkCarriesConnections());
     if (configuration == null) {
       nextTickNanos = now.nanos() + ClockReading.SECOND;
       if (parts.peers().isSyncRunning() || environment.predecessor().adoptable()) {
@@ -234,7 +234,7 @@ public final class Director {
     if ((configuration == null || !configuration.hasServices())
         && next.hasSyncDaemon()
         && environment.predecessor().leavesTableEmpty(next.hasServices())
-        && !parts.peers().isSyncRunning()) {
+        && !parts.peers().carriesConnections()) {
       parts.timedHolds().startRelearning(now);
     }
     hostName = environment.hostName();

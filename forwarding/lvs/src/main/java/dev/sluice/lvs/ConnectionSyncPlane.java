@@ -1,6 +1,8 @@
 package dev.sluice.lvs;
 
 import dev.sluice.lvs.connection.ConnectionStore;
+import dev.sluice.lvs.connection.KernelConnectionTable;
+import dev.sluice.lvs.connection.LinkSettings;
 import dev.sluice.lvs.connection.PlaneSyncSettings;
 import org.jspecify.annotations.Nullable;
 
@@ -9,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * directors so that they survive a failover. It gives access to the connection table, and keeps the
  * data plane from resetting clients whose connections have not arrived from a peer yet.
  *
- * <p>The default methods do nothing, which suits a data plane that cannot take part, such as IPVS.
- * Each method says which threads may call it.
+ * <p>A data plane has a {@link #connectionStore} or a {@link #kernelTable}, and ignores the
+ * settings of the other. Each method says which threads may call it.
  */
 public interface ConnectionSyncPlane {
   /**
@@ -21,6 +23,20 @@ public interface ConnectionSyncPlane {
   default @Nullable ConnectionStore connectionStore() {
     return null;
   }
+
+  /**
+   * Returns the table of the kernel's IPVS, or null while it cannot be used. Any thread may ask.
+   */
+  default @Nullable KernelConnectionTable kernelTable() {
+    return null;
+  }
+
+  /**
+   * Prepares the {@link #kernelTable}. Call this on the thread that owns the data plane.
+   *
+   * @param settings null if there is no connection sync
+   */
+  default void configureLink(@Nullable LinkSettings settings) {}
 
   /**
    * Configures what the data plane does for connection sync without the daemon, such as sending the

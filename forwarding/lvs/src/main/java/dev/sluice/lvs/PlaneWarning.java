@@ -26,6 +26,8 @@ public record PlaneWarning(Kind kind, String key, Diagnosis diagnosis, List<Entr
     STATE_NOT_STORED,
     /** The kernel's table has entries that other programs created. The key is empty. */
     FOREIGN_ENTRIES,
+    /** Connections do not get between the kernel's IPVS and connection sync. The key is empty. */
+    RELAY_FAILED,
     /** Servers behind a SYN proxy do not use TCP timestamps. The key is empty. */
     NO_TIMESTAMPS,
     /** The kernel refused the programs of the SYN proxy. The key is empty. */

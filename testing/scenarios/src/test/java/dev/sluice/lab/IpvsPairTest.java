@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -100,6 +101,50 @@ class IpvsPairTest {
     xdp.start().awaitMaster("web", VIP);
     awaitService(lab, client);
     assertThat(holder.kept()).as(holder.log()).isEqualTo(Map.of(PORT, CONNECTIONS));
+  }
+
+  /**
+   * The guest forwards with IPVS and the host with eBPF, and each takes the other's connections.
+   */
+  @Test
+  @Tag("ipvs")
+  @Tag("long")
+  void connectionSyncJoinsBothPlanes(Lab lab) {
+    IpvsGuest.need();
+    VirtualSwitch lan = lab.segment("lan");
+    LabHost client = lan.join(lab.host("client"), "10.96.1.9/24");
+    HeldConnections.serve(lan.join(lab.host("web"), "10.96.1.11/24").hideVip(VIP), PORT, 1);
+    Path key = lab.folder("key").resolve("sync.key");
+    SyncKey.writeTo(key);
+    LabDirector xdp =
+        LabDirector.sluice(
+                lan.join(lab.host("xdp"), "10.96.1.2/24"),
+                Requirements.launcher(),
+                linked("eth0", 100, key, "10.96.1.1"))
+            .start();
+    xdp.awaitMaster("web", VIP);
+    awaitService(lab, client);
+    HeldConnections first = HeldConnections.hold(client, VIP, PORT, 1, CONNECTIONS);
+
+    var _ =
+        IpvsGuest.startSluice(
+            lan.join(lab.host("ipvs"), "10.96.1.1/24"),
+            "10.96.1.1/24",
+            linked("vec0", 150, key, "10.96.1.2"));
+    lab.await("IPVS to take over", () -> xdp.vrrpState("web").equals("BACKUP"));
+    HeldConnections second = HeldConnections.hold(client, VIP, PORT, 1, CONNECTIONS);
+    xdp.configure(linked("eth0", 200, key, "10.96.1.1"));
+    xdp.reload();
+    xdp.awaitMaster("web", VIP);
+    awaitService(lab, client);
+    for (HeldConnections holder : List.of(first, second)) {
+      assertThat(holder.kept()).as(holder.log()).isEqualTo(Map.of(PORT, CONNECTIONS));
+    }
+  }
+
+  private static String linked(String device, int priority, Path key, String peer) {
+    return configuration(device, priority).replaceFirst("lvs_sync_daemon.*", "")
+        + "connection_sync {\n key %s\n peer %s\n}\n".formatted(key, peer);
   }
 
   private static void awaitService(Lab lab, LabHost client) {

@@ -1,5 +1,8 @@
 package dev.sluice.daemon.forwarding;
 
+import dev.sluice.config.EmptyConfiguration;
+import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.daemon.loop.DirectorLoop;
 import dev.sluice.daemon.plane.PlaneSelector;
@@ -16,6 +19,7 @@ import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.connection.LinkSettings;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -57,6 +61,8 @@ public final class DataPlaneController {
   private boolean loadPending;
   private @Nullable Diagnosis loadFailure;
   private PlaneSpec spec = PlaneSpec.NONE;
+  private Configuration configuration = EmptyConfiguration.get();
+  private boolean backupOfAll;
   private volatile @Nullable DataPlane plane;
   private volatile ServiceTable table = ServiceTable.empty();
 
@@ -95,6 +101,34 @@ public final class DataPlaneController {
     if (current != null) {
       current.configure(next);
     }
+  }
+
+  /** Passes on what the plane needs to know about connection sync. */
+  public void configureLink(Configuration next) {
+    configuration = next;
+    DataPlane current = plane;
+    if (current != null) {
+      current.configureLink(linkSettings());
+    }
+  }
+
+  /** Records whether each VRRP instance is MASTER. */
+  public void setVrrpRoles(Map<String, Boolean> masters) {
+    boolean before = backupOfAll;
+    backupOfAll = !masters.isEmpty() && !masters.containsValue(true);
+    if (backupOfAll != before) {
+      configureLink(configuration);
+    }
+  }
+
+  private @Nullable LinkSettings linkSettings() {
+    ConnectionSync sync = configuration.connectionSync();
+    return sync == null
+        ? null
+        : new LinkSettings(
+            configuration.hasSyncDaemon(),
+            sync.syncWait(),
+            backupOfAll && configuration.announce() == null);
   }
 
   /**
@@ -173,6 +207,7 @@ public final class DataPlaneController {
     }
     try {
       next.configure(spec);
+      next.configureLink(linkSettings());
       applyManualSettings.accept(next);
     } catch (RuntimeException e) {
       next.close();

@@ -4,18 +4,16 @@ import dev.sluice.linux.SyscallException;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Timeouts;
 import dev.sluice.lvs.connection.ConnectionStore;
+import dev.sluice.lvs.connection.KernelConnection;
 import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.plane.ipvs.IpvsNetlinkClient;
-import dev.sluice.plane.ipvs.KernelConnection;
 import dev.sluice.sync.ConnectionTableAccess;
 import dev.sluice.sync.ipvs.KernelEntryConverter;
 import java.io.UncheckedIOException;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
@@ -45,7 +43,7 @@ final class KernelConnectionImport {
     long inserted = 0;
     try (Stream<KernelConnection> all = IpvsNetlinkClient.connections()) {
       Iterator<List<SyncedConnection>> batches =
-          all.flatMap(entry -> convert(converter, entry).stream())
+          all.flatMap(entry -> converter.convert(entry).stream())
               .gather(Gatherers.windowFixed(BATCH_SIZE))
               .iterator();
       while (batches.hasNext()) {
@@ -63,19 +61,5 @@ final class KernelConnectionImport {
           System.Logger.Level.INFO,
           "took over " + inserted + " connections from the kernel's IPVS");
     }
-  }
-
-  private static Optional<SyncedConnection> convert(
-      KernelEntryConverter converter, KernelConnection entry) {
-    return converter.convert(
-        new KernelEntryConverter.Entry(
-            entry.protocol(),
-            new InetSocketAddress(entry.client(), entry.clientPort()),
-            new InetSocketAddress(entry.virtual(), entry.virtualPort()),
-            entry.server(),
-            entry.state(),
-            entry.expiresInSeconds(),
-            entry.engine(),
-            entry.callId()));
   }
 }

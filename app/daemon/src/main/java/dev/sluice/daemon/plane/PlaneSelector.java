@@ -100,17 +100,6 @@ public final class PlaneSelector implements PlaneFactory {
     return commandLineKind != RunOptions.PlaneKind.NONE && decision(config).isIpvs();
   }
 
-  /**
-   * Returns whether the configured {@code connection_sync} must stay off, because IPVS cannot take
-   * part in it. A director without services keeps connection sync, which it needs for {@code
-   * switchover}.
-   */
-  public boolean forbidsConnectionSync() {
-    Evaluated current = active;
-    Configuration config = current.configuration;
-    return config.connectionSync() != null && config.hasServices() && isIpvs(current);
-  }
-
   /** Sets the active configuration. */
   public void configure(LoadResult next) {
     unsupportedByIpvs = PlaneKindForecast.unsupportedByIpvs(next);
@@ -153,7 +142,13 @@ public final class PlaneSelector implements PlaneFactory {
       // Cache the decision here: it may take seconds, which is too long for the core thread.
       var _ = decideForStart(file);
     }
-    return !loaded.onIpvs().isEmpty() && isIpvs(file) ? loaded.forIpvs() : loaded;
+    PlaneKindDecision running = activeDecision;
+    LoadResult asked =
+        running != null && running.isIpvs()
+            ? MissingSchedulers.addTo(
+                loaded, current.configuration, IpvsPlaneFactory::remedyIfMissing)
+            : loaded;
+    return !asked.onIpvs().isEmpty() && isIpvs(file) ? asked.forIpvs() : asked;
   }
 
   private PlaneKindDecision decision(Evaluated config) {
@@ -362,17 +357,20 @@ public final class PlaneSelector implements PlaneFactory {
             "forwarding with IPVS, because "
                 + reason
                 + ": there is no full NAT, maglev, allow or deny, syn_proxy, redispatch, connection"
-                + " limit or log, connection_sync, trace or block, and clients pass the firewall",
+                + " limit or log, trace or block, and clients pass the firewall",
             PlaneKindDecision.remedyFor(reason, ProblemCode.PLANE_FALLBACK.remedy())));
   }
 
   private static String describeImpact(Configuration config) {
+    if (config.connectionSync() != null && !config.hasSyncDaemon()) {
+      return "connections survive through connection_sync if another director is MASTER meanwhile";
+    }
     return config.hasSyncDaemon()
         ? "connections survive through lvs_sync_daemon if another director is MASTER"
             + " meanwhile, except those that stay idle during the "
             + TimedReadinessHolds.RELEARN_TIME.toSeconds()
             + " s that this one waits for them"
         : "connections through this director end, as the new plane does not know them; with"
-            + " lvs_sync_daemon on all directors only idle ones would";
+            + " a cluster block or connection_sync on all directors they would survive";
   }
 }

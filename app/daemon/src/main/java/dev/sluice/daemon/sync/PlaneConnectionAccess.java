@@ -7,10 +7,12 @@ import dev.sluice.director.port.SyncScope;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.connection.ConnectionStore;
+import dev.sluice.lvs.connection.KernelConnectionTable;
 import dev.sluice.lvs.connection.PlaneSyncSettings;
 import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.lvs.connection.SyncedConnection.Server;
 import dev.sluice.sync.ConnectionTableAccess;
+import dev.sluice.sync.ipvs.KernelConnectionStore;
 import dev.sluice.sync.machine.MissingServerTracker;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -19,6 +21,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -58,6 +61,7 @@ final class PlaneConnectionAccess implements ConnectionTableAccess {
   private final AtomicInteger waitingRecords = new AtomicInteger();
   private volatile SyncScope scope = SyncScope.ALL;
   private volatile boolean holdsResets;
+  private @Nullable ConnectionStore kernelStore;
 
   /** The settings for sync records that were last applied, and the plane that received them. */
   private record AppliedSettings(DataPlane plane, PlaneSyncSettings recording) {}
@@ -103,7 +107,24 @@ final class PlaneConnectionAccess implements ConnectionTableAccess {
    */
   private @Nullable ConnectionStore unfilteredStore() {
     DataPlane currentPlane = plane.get();
-    return currentPlane != null ? currentPlane.connectionStore() : scope.idle() ? emptyStore : null;
+    if (currentPlane == null) {
+      return scope.idle() ? emptyStore : null;
+    }
+    KernelConnectionTable kernel = currentPlane.kernelTable();
+    return kernel == null ? currentPlane.connectionStore() : storeOf(kernel);
+  }
+
+  /** A daemon opens the kernel's IPVS only once, so one store is enough. */
+  private synchronized ConnectionStore storeOf(KernelConnectionTable kernel) {
+    if (kernelStore == null) {
+      kernelStore =
+          new KernelConnectionStore(
+              kernel,
+              ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE),
+              clock,
+              Thread.ofPlatform().name("sluice-sync-list").daemon()::start);
+    }
+    return kernelStore;
   }
 
   @Override

@@ -5,8 +5,7 @@
  * <p>{@link ConnectionSyncService} runs the sync driver according to the director's effects, and
  * reports the peers' state back. The driver's threads read and write the plane's connection table
  * through {@code PlaneConnectionAccess}. {@link PeerDiffHandler} compares the peers' services for
- * {@code sluice diff --peer}, and {@link AdvertKeyReader} reads the cluster's key for VRRP when
- * connection sync cannot run.
+ * {@code sluice diff --peer}.
  */
 @NullMarked
 package dev.sluice.daemon.sync;

@@ -243,8 +243,8 @@ public enum ProblemCode {
       "repeat the change when enough servers are back, or leave it undone"),
   IPVS_SYNC_FAILED(
       WARNING,
-      "lvs_sync_daemon does not send or receive connections.",
-      "correct its interface and addresses, and reload"),
+      "lvs_sync_daemon does not send or receive connections, or they do not get between the kernel's IPVS and connection sync.",
+      "correct the interface and addresses of lvs_sync_daemon, and reload"),
   IPVS_SYNC_REJECTED(
       WARNING,
       "lvs_sync_daemon rejects connections from a machine that VRRP does not know.",
@@ -342,7 +342,7 @@ public enum ProblemCode {
   LOCAL_SERVER_UNPREPARED(
       WARNING,
       "This backup is also a real server with direct routing, but lacks the VIP, because IPVS forwards.",
-      "use 'lvs_plane xdp'; or run 'sluice realserver add VIP --persist' here, and set lvs_sync_daemon and 'backup_only 1'"),
+      "run 'sluice realserver add VIP --persist' here, and set 'backup_only 1' in lvs_settings"),
   PLANE_FALLBACK(
       WARNING,
       "eBPF cannot be used on this machine, so the kernel's IPVS forwards, which has fewer features.",

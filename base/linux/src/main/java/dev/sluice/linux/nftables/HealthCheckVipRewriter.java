@@ -191,7 +191,7 @@ public final class HealthCheckVipRewriter implements AutoCloseable {
     if ((flags & SET_EVAL) != 0) {
       int description = out.nest(9 | NftablesClient.NLA_F_NESTED);
       NftablesClient.be32(out, 1, 65_535).end(description);
-      be64(out, 11, HOST_ENTRY_TIMEOUT_MILLIS);
+      NftablesClient.be64(out, 11, HOST_ENTRY_TIMEOUT_MILLIS);
     }
   }
 
@@ -291,17 +291,17 @@ public final class HealthCheckVipRewriter implements AutoCloseable {
     int list = out.nest(4 | NftablesClient.NLA_F_NESTED);
     // All other packets leave the rule here, after a single comparison.
     meta(out, META_PRIORITY);
-    masked(out, littleEndianBytes(PREFIX_MASK));
+    NftablesClient.masked(out, KEY_REGISTER, littleEndianBytes(PREFIX_MASK));
     equal(out, littleEndianBytes(PREFIX));
     matchTcpOfFamily(out, f);
     if (first) {
-      load(out, KEY_REGISTER, TRANSPORT, TCP_FLAGS_OFFSET, 1);
-      masked(out, new byte[] {SYN});
+      NftablesClient.payload(out, KEY_REGISTER, TRANSPORT, TCP_FLAGS_OFFSET, 1);
+      NftablesClient.masked(out, KEY_REGISTER, new byte[] {SYN});
       equal(out, new byte[] {SYN});
     }
-    load(out, KEY_REGISTER, TRANSPORT, 0, 2);
-    load(out, KEY_REGISTER + 1, NETWORK, f.source, f.width);
-    load(out, VALUE_REGISTER, NETWORK, f.destination, f.width);
+    NftablesClient.payload(out, KEY_REGISTER, TRANSPORT, 0, 2);
+    NftablesClient.payload(out, KEY_REGISTER + 1, NETWORK, f.source, f.width);
+    NftablesClient.payload(out, VALUE_REGISTER, NETWORK, f.destination, f.width);
     dynamic(out, f.hosts(), first ? DELETE : UPDATE);
     if (!first) {
       meta(out, META_PRIORITY);
@@ -316,10 +316,10 @@ public final class HealthCheckVipRewriter implements AutoCloseable {
     NetlinkWriter out = rule(batch, chain);
     int list = out.nest(4 | NftablesClient.NLA_F_NESTED);
     matchTcpOfFamily(out, f);
-    load(out, KEY_REGISTER, NETWORK, f.source, f.width);
+    NftablesClient.payload(out, KEY_REGISTER, NETWORK, f.source, f.width);
     lookup(out, f.swapped(), 0);
-    load(out, KEY_REGISTER, TRANSPORT, 2, 2);
-    load(out, KEY_REGISTER + 1, NETWORK, f.destination, f.width);
+    NftablesClient.payload(out, KEY_REGISTER, TRANSPORT, 2, 2);
+    NftablesClient.payload(out, KEY_REGISTER + 1, NETWORK, f.destination, f.width);
     lookup(out, f.hosts(), VALUE_REGISTER);
     store(out, VALUE_REGISTER, f, f.source);
     out.end(list);
@@ -347,31 +347,12 @@ public final class HealthCheckVipRewriter implements AutoCloseable {
     NftablesClient.be32(NftablesClient.be32(out, 1, KEY_REGISTER), 2, key).end(data).end(element);
   }
 
-  private static void masked(NetlinkWriter out, byte[] mask) {
-    int element = NftablesClient.element(out, "bitwise");
-    int data = out.nest(2 | NftablesClient.NLA_F_NESTED);
-    NftablesClient.be32(
-        NftablesClient.be32(NftablesClient.be32(out, 1, KEY_REGISTER), 2, KEY_REGISTER),
-        3,
-        mask.length);
-    NftablesClient.data(out, 4, mask);
-    NftablesClient.data(out, 5, new byte[mask.length]);
-    out.end(data).end(element);
-  }
-
   private static void equal(NetlinkWriter out, byte[] value) {
     int element = NftablesClient.element(out, "cmp");
     int data = out.nest(2 | NftablesClient.NLA_F_NESTED);
     NftablesClient.be32(NftablesClient.be32(out, 1, KEY_REGISTER), 2, 0);
     NftablesClient.data(out, 3, value);
     out.end(data).end(element);
-  }
-
-  private static void load(NetlinkWriter out, int register, int base, int offset, int length) {
-    int element = NftablesClient.element(out, "payload");
-    int data = out.nest(2 | NftablesClient.NLA_F_NESTED);
-    NftablesClient.be32(NftablesClient.be32(out, 1, register), 2, base);
-    NftablesClient.be32(NftablesClient.be32(out, 3, offset), 4, length).end(data).end(element);
   }
 
   /** Adds an expression that writes an address into the packet and updates the checksums. */
@@ -408,13 +389,6 @@ public final class HealthCheckVipRewriter implements AutoCloseable {
 
   private static NetlinkWriter message(NetlinkSocket.Transaction batch, int type, int flags) {
     return batch.message(type, flags).u8(NFPROTO_NETDEV).u8(0).u16(0);
-  }
-
-  private static void be64(NetlinkWriter out, int type, long value) {
-    int start = out.nest(type);
-    out.u32(Integer.reverseBytes((int) (value >>> 32)))
-        .u32(Integer.reverseBytes((int) value))
-        .end(start);
   }
 
   private static byte[] littleEndianBytes(int value) {

@@ -1,12 +1,11 @@
 package dev.sluice.linux.nftables;
 
+import java.time.Duration;
 import java.util.List;
 
 /**
  * A declarative description of an nftables table of the family inet: named sets, and base chains of
- * type filter with the policy accept. {@link NftablesClient#replace} installs it. sluice builds
- * such tables for VRRP's {@code no_accept} and virtual MACs, and to close the unused ports of
- * Kubernetes Services' addresses.
+ * type filter with the policy accept. {@link NftablesClient#replace} installs it.
  */
 public record NftTable(String name, List<KeySet> sets, List<Chain> chains) {
   public NftTable {
@@ -22,7 +21,12 @@ public record NftTable(String name, List<KeySet> sets, List<Chain> chains) {
     IPV4_ADDRESS(4, 7),
     IPV6_ADDRESS(16, 8),
     /** An interface name, padded with NUL to 16 bytes. */
-    INTERFACE_NAME(16, 41);
+    INTERFACE_NAME(16, 41),
+    /** An address and a port, which is padded to 4 bytes. nft(8) gives each type 6 bits. */
+    IPV4_ENDPOINT(8, 7 << 6 | 13),
+    IPV6_ENDPOINT(20, 8 << 6 | 13),
+    /** A firewall mark, in the host's byte order. */
+    MARK(4, 19);
 
     final int bytes;
     final int number;
@@ -33,16 +37,26 @@ public record NftTable(String name, List<KeySet> sets, List<Chain> chains) {
     }
   }
 
-  /** A named set. */
-  public record KeySet(String name, KeyType type, List<byte[]> keys) {
+  /**
+   * A named set.
+   *
+   * @param lifetime the time after which the kernel removes the keys, or zero if it never does
+   */
+  public record KeySet(String name, KeyType type, List<byte[]> keys, Duration lifetime) {
     public KeySet {
       keys = List.copyOf(keys);
+    }
+
+    /** Creates a set whose keys stay. */
+    public KeySet(String name, KeyType type, List<byte[]> keys) {
+      this(name, type, keys, Duration.ZERO);
     }
   }
 
   /** The hook of a chain. */
   public enum Hook {
     INPUT(1),
+    FORWARD(2),
     OUTPUT(3);
 
     final int number;
@@ -101,6 +115,15 @@ public record NftTable(String name, List<KeySet> sets, List<Chain> chains) {
 
     /** Loads a range of bytes from the transport header, such as the TCP or UDP header. */
     record TransportHeader(int offset, int length) implements Expression {}
+
+    /** Loads an address from the IP header, followed by a port from the transport header. */
+    record Endpoint(NetworkHeader address, int portOffset) implements Expression {}
+
+    /** Loads the firewall mark. */
+    record Mark() implements Expression {}
+
+    /** Clears the bits of the single loaded byte that the mask lacks. */
+    record And(int mask) implements Expression {}
 
     /** Matches if the single byte that was loaded equals the value. */
     record EqualTo(int value) implements Expression {}

@@ -7,6 +7,7 @@ import dev.sluice.linux.netlink.NetlinkSocket;
 import dev.sluice.linux.netlink.NetlinkWriter;
 import dev.sluice.linux.netlink.RtnetlinkConstants;
 import dev.sluice.linux.nftables.NftTable.Expression;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,12 @@ public final class NftablesClient implements AutoCloseable {
   static final int NLA_F_NESTED = 0x8000;
   static final int LIST_ELEM = 1;
   private static final int REGISTER = 1;
+
+  /** The first of the 32-bit registers, which overlap {@link #REGISTER}. */
+  private static final int REGISTER32 = 8;
+
+  private static final int SET_TIMEOUT = 16;
+  private static final int META_MARK = 3;
   private static final int REGISTER_VERDICT = 0;
   private static final int BASE_NETWORK = 1;
   private static final int BASE_TRANSPORT = 2;
@@ -181,22 +188,15 @@ public final class NftablesClient implements AutoCloseable {
 
   private static void set(
       NetlinkSocket.Transaction batch, String table, NftTable.KeySet set, int id) {
-    NetlinkWriter _ =
-        be32(
-            be32(
-                be32(
-                    be32(
-                        message(batch, NEWSET, RtnetlinkConstants.NLM_F_CREATE)
-                            .attributeString(1, table)
-                            .attributeString(2, set.name()),
-                        3,
-                        0),
-                    4,
-                    set.type().number),
-                5,
-                set.type().bytes),
-            10,
-            id);
+    NetlinkWriter header =
+        message(batch, NEWSET, RtnetlinkConstants.NLM_F_CREATE)
+            .attributeString(1, table)
+            .attributeString(2, set.name());
+    NetlinkWriter _ = be32(header, 3, set.lifetime().isZero() ? 0 : SET_TIMEOUT);
+    NetlinkWriter _ = be32(be32(be32(header, 4, set.type().number), 5, set.type().bytes), 10, id);
+    if (!set.lifetime().isZero()) {
+      be64(header, 11, set.lifetime().toMillis());
+    }
     List<byte[]> keys = set.keys();
     for (int from = 0; from < keys.size(); from += KEYS_PER_MESSAGE) {
       NetlinkWriter out =
@@ -250,9 +250,15 @@ public final class NftablesClient implements AutoCloseable {
       case Expression.InInterface _ -> meta(out, META_IIFNAME);
       case Expression.OutInterface _ -> meta(out, META_OIFNAME);
       case Expression.NetworkHeader(int offset, int length) ->
-          payload(out, BASE_NETWORK, offset, length);
+          payload(out, REGISTER, BASE_NETWORK, offset, length);
       case Expression.TransportHeader(int offset, int length) ->
-          payload(out, BASE_TRANSPORT, offset, length);
+          payload(out, REGISTER, BASE_TRANSPORT, offset, length);
+      case Expression.Endpoint(var address, int portOffset) -> {
+        expression(out, address);
+        payload(out, REGISTER32 + address.length() / Integer.BYTES, BASE_TRANSPORT, portOffset, 2);
+      }
+      case Expression.Mark _ -> meta(out, META_MARK);
+      case Expression.And(int mask) -> masked(out, REGISTER, new byte[] {(byte) mask});
       case Expression.EqualTo(int value) -> compare(out, CMP_EQ, value);
       case Expression.Between(int min, int max) -> {
         compare(out, CMP_GTE, min);
@@ -304,11 +310,20 @@ public final class NftablesClient implements AutoCloseable {
     NetlinkWriter _ = be32(be32(out, 1, REGISTER), 2, key).end(data).end(element);
   }
 
-  private static void payload(NetlinkWriter out, int base, int offset, int length) {
+  static void masked(NetlinkWriter out, int register, byte[] mask) {
+    int element = element(out, "bitwise");
+    int data = out.nest(2 | NLA_F_NESTED);
+    NetlinkWriter _ = be32(be32(be32(out, 1, register), 2, register), 3, mask.length);
+    data(out, 4, mask);
+    data(out, 5, new byte[mask.length]);
+    NetlinkWriter _ = out.end(data).end(element);
+  }
+
+  static void payload(NetlinkWriter out, int register, int base, int offset, int length) {
     int element = element(out, "payload");
     int data = out.nest(2 | NLA_F_NESTED);
     NetlinkWriter _ =
-        be32(be32(be32(be32(out, 1, REGISTER), 2, base), 3, offset), 4, length)
+        be32(be32(be32(be32(out, 1, register), 2, base), 3, offset), 4, length)
             .end(data)
             .end(element);
   }
@@ -329,6 +344,10 @@ public final class NftablesClient implements AutoCloseable {
 
   static NetlinkWriter be32(NetlinkWriter out, int type, int value) {
     return out.attributeU32(type, Integer.reverseBytes(value));
+  }
+
+  static void be64(NetlinkWriter out, int type, long value) {
+    NetlinkWriter _ = out.attribute(type, ByteBuffer.allocate(Long.BYTES).putLong(value).array());
   }
 
   @Override

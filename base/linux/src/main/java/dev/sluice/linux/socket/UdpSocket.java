@@ -1,5 +1,7 @@
 package dev.sluice.linux.socket;
 
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.Fd;
@@ -135,6 +137,18 @@ public final class UdpSocket implements AutoCloseable {
     multicast.device(ifindex);
     multicast.ttl(ttl);
     multicast.loop(false);
+  }
+
+  /** Receives the datagrams of a multicast group that arrive on this interface. */
+  public void joinMulticast(InetAddress group, int ifindex) {
+    multicast.membership(true, group, ifindex);
+  }
+
+  /** Sets an IPv4 option of at most 64 bytes. Netfilter's modules take commands in this way. */
+  public void setIpOption(int option, byte[] value, String attempt) {
+    MemorySegment.copy(value, 0, ThreadBuffers.current().option, JAVA_BYTE, 0, value.length);
+    SocketSyscalls.check(
+        SocketSyscalls.option(fd, RawIpSocket.SOL_IP, option, value.length), "setsockopt", attempt);
   }
 
   /** TTL or hop limit of what is sent, 1 to 255. */

@@ -93,8 +93,7 @@ public final class ClientBlockValidator {
     // behindFirewall() is true if the loaded data plane is IPVS.
     if (ipvs || loader.behindFirewall()) {
       throw new IllegalArgumentException(
-          IPVS_CANNOT_BLOCK
-              + ": drop them in the firewall's input chain, which IPVS obeys; or 'lvs_plane xdp'");
+          IPVS_CANNOT_BLOCK + ": drop them in the firewall's input chain, which IPVS obeys");
     }
     // A daemon without any configuration may get its services next, so it only gets a warning.
     // force() is null unless the command has --force.

@@ -3,7 +3,6 @@ package dev.sluice.director.cluster;
 import dev.sluice.api.override.PeerResult;
 import dev.sluice.api.override.PeerResult.State;
 import dev.sluice.api.override.ServiceChangesAnswer;
-import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.director.override.OverrideValueCodec;
 import dev.sluice.director.plan.ServiceNameLookup;
 import dev.sluice.director.port.ClockReading;
@@ -147,13 +146,6 @@ final class PeerConfirmationTracker {
    */
   private List<PeerResult> peerResults(
       Set<Item> items, String site, Function<Peer, PeerResult> resultIfReachable) {
-    ConnectionSync configured = peers.configuredSettings();
-    if (configured != null && !peers.isSyncRunning()) {
-      String reason = "connection_sync does not run here; make the change on each director";
-      return configured.peers().stream()
-          .map(address -> new PeerResult(Addresses.text(address), null, State.NOT_SHARING, reason))
-          .toList();
-    }
     boolean allSites = items.stream().anyMatch(item -> item.site().equals(Item.ANY));
     List<PeerResult> results = new ArrayList<>();
     for (Peer peer : peers.all()) {

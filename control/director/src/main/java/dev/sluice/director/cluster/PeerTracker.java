@@ -33,14 +33,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerTracker {
   private final EffectOutbox out;
-  private @Nullable ConnectionSync configuredSettings;
 
-  /**
-   * The settings in effect, or null if sync is not configured or the data plane cannot take part in
-   * it.
-   */
+  /** The settings in effect, or null if sync is not configured. */
   private @Nullable ConnectionSync activeSettings;
 
+  private boolean linkCarriesConnections;
   private boolean syncDaemonSends;
 
   private @Nullable Cluster cluster;
@@ -66,12 +63,12 @@ public final class PeerTracker {
   /**
    * Applies a new configuration.
    *
-   * @param canSync whether the data plane can take part in connection sync
+   * @param carries false if {@code lvs_sync_daemon} carries the connections instead of the link
    */
-  public void configure(Configuration next, boolean canSync) {
+  public void configure(Configuration next, boolean carries) {
     cluster = next.cluster();
-    configuredSettings = next.connectionSync();
-    activeSettings = canSync ? configuredSettings : null;
+    activeSettings = next.connectionSync();
+    linkCarriesConnections = carries;
     reconfigured = true;
   }
 
@@ -117,17 +114,22 @@ public final class PeerTracker {
     return switchedOver.contains(peer.address());
   }
 
-  /**
-   * Returns the configured {@code connection_sync} block even if sync does not run, or null if
-   * there is none.
-   */
-  public @Nullable ConnectionSync configuredSettings() {
-    return configuredSettings;
-  }
-
   /** Returns whether connection sync runs. */
   public boolean isSyncRunning() {
     return activeSettings != null;
+  }
+
+  /** Returns whether a link that is in sync proves that its receiver has the connections. */
+  public boolean carriesConnections() {
+    return isSyncRunning() && linkCarriesConnections;
+  }
+
+  /**
+   * Returns whether the link's state has a say in planned moves. Beside {@code lvs_sync_daemon} it
+   * has none while no peer answers, because earlier releases run no link there.
+   */
+  public boolean decidesMoves() {
+    return carriesConnections() || (!all.isEmpty() && !areAllDisconnected());
   }
 
   /** Records whether {@code lvs_sync_daemon} is sending this director's connections. */
@@ -140,7 +142,7 @@ public final class PeerTracker {
    * protocol has no replies, so nothing is known about the backups.
    */
   public boolean reliesOnSyncDaemon() {
-    return syncDaemonSends && !isSyncRunning();
+    return syncDaemonSends && !decidesMoves();
   }
 
   /** Returns {@code sync_wait}, or zero if connection sync does not run. */

@@ -29,7 +29,7 @@ record HandoverConnectionWarning(long openConnections, Protection protection) {
 
   /** Returns {@link #warning}, or null if the successors are known to have all connections. */
   @Nullable String warningUnless(boolean successorsInSync) {
-    return successorsInSync ? null : warning();
+    return successorsInSync && protection != Protection.IPVS_SYNC_DAEMON ? null : warning();
   }
 
   /** Returns a sentence about which connections break, or null if none is open. */

@@ -130,7 +130,7 @@ public record HandoverContext(
 
   private HandoverConnectionWarning.Protection connectionProtection() {
     Configuration config = configuration.get();
-    if (peers.isSyncRunning()) {
+    if (peers.carriesConnections()) {
       return HandoverConnectionWarning.Protection.CONNECTION_SYNC;
     }
     if (config.hasSyncDaemon()) {
@@ -180,7 +180,7 @@ public record HandoverContext(
    * peers' connections, and null otherwise.
    */
   @Nullable String syncRefusalOfReturn() {
-    if (!peers.isSyncRunning()) {
+    if (!peers.decidesMoves()) {
       return null;
     }
     List<Peer> all = peers.all();

@@ -81,9 +81,12 @@ record SwitchoverRules(
         var preparation =
             PreparePeers.requiredUnless(
                 command.force(), possibleWinners.stream().map(Peer::address).toList());
+        String connections =
+            context.connectionImpact(context.servicesOf(group.addresses())).warningUnless(true);
+        String impact = HandoverMessages.join(connections, fullNatWarning);
         var plan =
             HandoverPlan.forGroup(
-                Direction.LEAVE, preparation, group, blockers.appendWarningsTo(fullNatWarning));
+                Direction.LEAVE, preparation, group, blockers.appendWarningsTo(impact));
         yield blockers.decide(
             command.force(),
             reason -> refuse(group, reason),

@@ -44,7 +44,7 @@ public final class ServedConnectionStore implements ConnectionStore {
     this.excludedServices = excludedServices;
     this.takeovers = takeovers;
     this.handoverActive = handoverActive;
-    this.exemptServices = handoverActive ? Set.of() : exemptServices;
+    this.exemptServices = exemptServices;
   }
 
   @Override
@@ -69,7 +69,14 @@ public final class ServedConnectionStore implements ConnectionStore {
 
   @Override
   public long scan() {
-    return delegate.scan(exemptServices, excludedServices);
+    return handoverActive
+        ? delegate.scanForHandover(excludedServices)
+        : delegate.scan(exemptServices, excludedServices);
+  }
+
+  @Override
+  public long scanAgeNanos() {
+    return delegate.scanAgeNanos();
   }
 
   @Override

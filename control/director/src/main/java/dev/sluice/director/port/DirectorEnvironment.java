@@ -11,14 +11,15 @@ import java.util.Map;
  * @param hostName the name by which the other directors know this one, unless the configuration
  *     gives it a name
  * @param predecessor the data plane that the previous daemon has left in the kernel
- * @param canSync whether the data plane can take part in {@code connection_sync}
+ * @param linkCarriesConnections false if the kernel's IPVS forwards with {@code lvs_sync_daemon},
+ *     which then carries the connections in the place of {@code connection_sync}
  * @param inheritedRoutes the addresses that a killed daemon left announced, with their route
  *     classes
  */
 public record DirectorEnvironment(
     String hostName,
     Predecessor predecessor,
-    boolean canSync,
+    boolean linkCarriesConnections,
     Map<InetAddress, RouteClass> inheritedRoutes) {
 
   /**

@@ -279,10 +279,8 @@ public final class ReadinessEvaluator {
           "waiting for the peers' connections, at most for sync_wait");
     }
     String text;
-    if (peers.configuredSettings() == null) {
+    if (!peers.isSyncRunning()) {
       text = "not shared: there is no connection_sync";
-    } else if (!peers.isSyncRunning()) {
-      text = "not shared: connection_sync does not run";
     } else if (timedHolds.withCause().contains(ReadinessHold.CONNECTIONS)) {
       text = "not in sync with the peers, but sync_wait has expired";
     } else {

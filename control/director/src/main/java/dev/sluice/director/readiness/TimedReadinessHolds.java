@@ -284,11 +284,12 @@ public final class TimedReadinessHolds {
    * still wait for the master's connections when the network returns.
    */
   public Duration preemptionDelay() {
+    Duration delay = relearning ? RELEARN_TIME : Duration.ZERO;
     for (ReadinessHold hold : causeSinceNanos.keySet()) {
-      if (hold.blocks(GatedAction.PREEMPT)) {
+      if (hold.blocks(GatedAction.PREEMPT) && peers.syncWait().compareTo(delay) > 0) {
         return peers.syncWait();
       }
     }
-    return relearning ? RELEARN_TIME : Duration.ZERO;
+    return delay;
   }
 }

@@ -14,6 +14,7 @@ import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorEnvironment;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.director.testing.Blocks;
@@ -234,6 +235,27 @@ class HandoverTest {
   @Test
   void theAddressOwnerStays() {
     assertStays(new TestPair(instance(255) + service(), instance(100) + service()));
+  }
+
+  /** Earlier releases run no link with IPVS, so a silent peer must not block an upgrade. */
+  @Test
+  void besideTheKernelsSyncDaemonASilentPeerBlocksNoMove() {
+    for (boolean linkCarries : List.of(true, false)) {
+      var alone = new TestDirector();
+      alone.environment =
+          new DirectorEnvironment("lb1", alone.environment.predecessor(), linkCarries, Map.of());
+      alone.configure(Blocks.SYNC + instance(150) + service()).become(VrrpState.MASTER);
+      alone.give(new DirectorInput.SyncDaemonSends(true));
+      var switched =
+          alone.order(
+              new HandoverCommand.Switchover(new SwitchoverOrder("web", null, false, false), true));
+      alone.pass(15_000);
+      MoveResult expected = linkCarries ? MoveResult.REFUSED : MoveResult.POSSIBLE;
+      assertThat(switched.get())
+          .isInstanceOfSatisfying(
+              HandoverCommand.Switched.class,
+              outcome -> assertThat(outcome.response().result()).isEqualTo(expected));
+    }
   }
 
   @Test

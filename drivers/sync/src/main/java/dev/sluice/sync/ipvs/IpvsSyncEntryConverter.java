@@ -48,9 +48,32 @@ final class IpvsSyncEntryConverter {
   private final LocalServiceIndex localServices;
   private final Consumer<SyncDropReason> onDrop;
 
+  /**
+   * Whether the entries are this host's own, in the kernel's IPVS. They then include handshakes,
+   * keep their exact destination, have a configured server, and use the kernel's timeouts.
+   */
+  private final boolean ofKernel;
+
   IpvsSyncEntryConverter(LocalServiceIndex localServices, Consumer<SyncDropReason> onDrop) {
+    this(localServices, onDrop, false);
+  }
+
+  private IpvsSyncEntryConverter(
+      LocalServiceIndex localServices, Consumer<SyncDropReason> onDrop, boolean ofKernel) {
     this.localServices = localServices;
     this.onDrop = onDrop;
+    this.ofKernel = ofKernel;
+  }
+
+  /** Returns a converter for a director whose data plane is the kernel's IPVS. */
+  static IpvsSyncEntryConverter ofKernel(LocalServiceIndex localServices) {
+    return new IpvsSyncEntryConverter(localServices, _ -> {}, true);
+  }
+
+  private long timeoutSeconds(Service service, ConnectionState state) {
+    return ofKernel && !state.isTemplate()
+        ? state.timeoutSeconds(localServices.defaultTimeouts())
+        : localServices.timeoutSeconds(service, state);
   }
 
   /** Converts a received entry to a connection. Returns null if the entry is dropped. */
@@ -69,7 +92,7 @@ final class IpvsSyncEntryConverter {
     }
     ConnectionState state = decodeState(entry);
     // Drop a connection whose handshake is still in progress.
-    if (state.isEmbryonic() && !state.isRefused()) {
+    if (state.isHandshake() && !ofKernel) {
       onDrop.accept(SyncDropReason.STATE);
       return null;
     }
@@ -80,12 +103,17 @@ final class IpvsSyncEntryConverter {
     }
     boolean repliesPassDirector =
         server.method() == ForwardingMethod.NAT || server.method() == ForwardingMethod.FULLNAT;
+    VirtualServer.Key key = service.key();
+    boolean needsDestination =
+        ofKernel
+            ? key.mark() != 0 || key.port() != entry.virtual().port()
+            : key.mark() != 0 && repliesPassDirector;
     return toConnection(
         entry,
         server,
         state,
-        Math.max(0, idleHundredths(entry, localServices.timeoutSeconds(service, state))),
-        service.key().mark() != 0 && repliesPassDirector
+        Math.max(0, idleHundredths(entry, timeoutSeconds(service, state))),
+        needsDestination
             ? new SyncedConnection.Destination(
                 Protocol.of(entry.protocol()), entry.virtual().address(), entry.virtual().port())
             : null);
@@ -145,7 +173,7 @@ final class IpvsSyncEntryConverter {
       return new SyncedConnection.Server(service.key(), real.key(), real.method());
     }
     int method = entry.flags() & SyncEntry.METHOD_MASK;
-    if (method == SyncEntry.BYPASS) {
+    if (method == SyncEntry.BYPASS || ofKernel) {
       return null;
     }
     boolean usesPacketPort =
@@ -190,6 +218,10 @@ final class IpvsSyncEntryConverter {
    */
   @Nullable SyncEntry toEntry(SyncedConnection connection) {
     int state = encodeState(connection.state());
+    if (state == NOT_SENT && ofKernel) {
+      int number = connection.state().number();
+      state = number < SCTP_NONE ? number : number - SCTP_NONE;
+    }
     VirtualServer.Key key = connection.server().service();
     Service service = localServices.service(key);
     if (state == NOT_SENT || service == null) {
@@ -238,14 +270,7 @@ final class IpvsSyncEntryConverter {
   private static Protocol protocolOf(ConnectionState state) {
     return switch (state) {
       case UDP, UDP_NEW -> Protocol.UDP;
-      case SCTP_ESTABLISHED,
-          SCTP_ESTABLISHED_NEW,
-          SCTP_SHUTDOWN_SENT,
-          SCTP_SHUTDOWN_RECEIVED,
-          SCTP_SHUTDOWN_ACK_SENT,
-          SCTP_CLOSED ->
-          Protocol.SCTP;
-      default -> Protocol.TCP;
+      default -> state.number() < SCTP_NONE ? Protocol.TCP : Protocol.SCTP;
     };
   }
 
@@ -299,7 +324,7 @@ final class IpvsSyncEntryConverter {
         virtual,
         new Endpoint(connection.server().real().address(), serverPort),
         key.mark(),
-        secondsLeft(connection, localServices.timeoutSeconds(service, connection.state())),
+        secondsLeft(connection, timeoutSeconds(service, connection.state())),
         null,
         engine == null || !connection.state().isTemplate()
             ? null
@@ -314,7 +339,10 @@ final class IpvsSyncEntryConverter {
           case DR -> SyncEntry.DIRECT | SyncEntry.NO_OUTPUT;
         };
     return method
-        | (connection.state().active() ? 0 : SyncEntry.INACTIVE)
+        // The kernel lets an active entry replace one with another server, even a newer one.
+        | (connection.state().active() && !connection.state().isHandshake()
+            ? 0
+            : SyncEntry.INACTIVE)
         | (connection.state().isTemplate() ? SyncEntry.TEMPLATE : 0);
   }
 

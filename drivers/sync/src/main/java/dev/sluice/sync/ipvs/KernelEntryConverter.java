@@ -6,17 +6,19 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.MarkRule;
 import dev.sluice.lvs.ServiceTable.Ports;
 import dev.sluice.lvs.ServiceTable.Prefix;
-import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Service;
 import dev.sluice.lvs.ServiceTable.Timeouts;
 import dev.sluice.lvs.connection.ConnectionState;
+import dev.sluice.lvs.connection.KernelConnection;
 import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.sync.ipvs.SyncEntry.Endpoint;
 import java.net.Inet6Address;
-import java.net.InetSocketAddress;
+import java.net.InetAddress;
 import java.nio.ByteBuffer;
-import java.util.List;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,46 +27,84 @@ import org.jspecify.annotations.Nullable;
  * services. An instance is used by one thread.
  */
 public final class KernelEntryConverter {
-  private final List<MarkRule> rules;
+  private static final Set<ConnectionState> OPEN =
+      Set.of(
+          ConnectionState.ESTABLISHED,
+          ConnectionState.FIN_WAIT,
+          ConnectionState.CLOSE_WAIT,
+          ConnectionState.UDP,
+          ConnectionState.SCTP_ESTABLISHED);
+
+  /** The numbers that IPVS has for its states, by protocol and name. */
+  private static final Map<String, Map<String, Integer>> STATES =
+      Map.of(
+          "TCP", states(ConnectionState.NONE, ConnectionState.SYNACK),
+          "UDP", states(ConnectionState.UDP, ConnectionState.UDP),
+          "SCTP", states(ConnectionState.SCTP_NONE, ConnectionState.SCTP_CLOSED),
+          "IP", Map.of());
+
   private final LocalServiceIndex services;
   private final IpvsSyncEntryConverter converter;
-
-  /**
-   * A line of the kernel's table.
-   *
-   * @param protocol {@code TCP}, {@code UDP} or {@code SCTP}; or {@code IP} for a template of a
-   *     firewall-mark service, whose mark is in the first bytes of the virtual address
-   */
-  public record Entry(
-      String protocol,
-      InetSocketAddress client,
-      InetSocketAddress virtual,
-      RealKey server,
-      String state,
-      long expiresInSeconds,
-      @Nullable String engine,
-      @Nullable String callId) {}
+  private final boolean firewallMarks;
 
   /** Creates a converter for these services, with the timeouts of those that have none. */
   public KernelEntryConverter(ServiceTable table, Timeouts timeouts) {
-    rules = table.rules();
     services = new LocalServiceIndex(table, timeouts);
     converter = new IpvsSyncEntryConverter(services, _ -> {});
+    firewallMarks = false;
+  }
+
+  /** Creates a converter for a director whose data plane is the kernel's IPVS. */
+  KernelEntryConverter(LocalServiceIndex services) {
+    this.services = services;
+    converter = IpvsSyncEntryConverter.ofKernel(services);
+    firewallMarks = true;
+  }
+
+  private static Map<String, Integer> states(ConnectionState first, ConnectionState last) {
+    Map<String, Integer> numbers = new HashMap<>();
+    for (int number = first.number(); number <= last.number(); number++) {
+      numbers.put(ConnectionState.of(number).displayName(), number - first.number());
+    }
+    return numbers;
   }
 
   /**
    * Converts an entry. The result is empty if no service here has it, or if it is a connection that
    * has not been established or has ended.
    */
-  public Optional<SyncedConnection> convert(Entry entry) {
-    boolean template = entry.client.getPort() == 0 && entry.state.matches("NONE|ASSURED");
-    int state = template ? (entry.state.equals("ASSURED") ? 1 : 0) : stateNumber(entry);
-    if (state < 0 || !entry.protocol.matches(template ? "TCP|UDP|SCTP|IP" : "TCP|UDP|SCTP")) {
-      return Optional.empty();
+  public Optional<SyncedConnection> convert(KernelConnection entry) {
+    // IPVS has no local port for a connection, so full NAT could not continue it.
+    return Optional.ofNullable(convertInAnyState(entry))
+        .filter(c ->
+            c.state().isTemplate()
+                || (OPEN.contains(c.state()) && c.server().method() != ForwardingMethod.FULLNAT));
+  }
+
+  /** Converts an entry, or returns null if no service here has it. */
+  @Nullable SyncedConnection convertInAnyState(KernelConnection entry) {
+    Map<String, Integer> states = STATES.get(entry.protocol());
+    if (states == null || !(entry.template() || states.containsKey(entry.state()))) {
+      return null;
     }
-    Service service = services.matching(toSyncEntry(entry, template, state, SyncEntry.DIRECT));
+    int state =
+        entry.template()
+            ? (entry.state().equals("ASSURED") ? 1 : 0)
+            : states.getOrDefault(entry.state(), 0);
+    long mark = mark(entry);
+    Service service = services.matching(toSyncEntry(entry, state, SyncEntry.DIRECT, mark));
+    if (firewallMarks
+        && !entry.template()
+        && (service == null
+            || services.findReal(service, entry.server().address(), entry.server().port())
+                == null)) {
+      // The firewall may have marked the packets.
+      long guess = services.markOf(entry.server(), entry.virtual() instanceof Inet6Address);
+      mark = guess == 0 ? mark : guess;
+      service = services.matching(toSyncEntry(entry, state, SyncEntry.DIRECT, mark));
+    }
     if (service == null) {
-      return Optional.empty();
+      return null;
     }
     // A server that is not in the table yet is taken to have the method of the service's others.
     ForwardingMethod method =
@@ -75,61 +115,50 @@ public final class KernelEntryConverter {
           case TUN -> SyncEntry.TUNNEL;
           case DR -> SyncEntry.DIRECT;
         };
-    // IPVS has no local port for a connection, so full NAT could not continue it.
-    return Optional.ofNullable(converter.toConnection(toSyncEntry(entry, template, state, flag)))
-        .filter(c -> template || c.server().method() != ForwardingMethod.FULLNAT);
+    return converter.toConnection(toSyncEntry(entry, state, flag, mark));
   }
 
-  private static int stateNumber(Entry entry) {
-    return switch (entry.protocol + " " + entry.state) {
-      case "TCP ESTABLISHED" -> ConnectionState.ESTABLISHED.number();
-      case "TCP FIN_WAIT" -> ConnectionState.FIN_WAIT.number();
-      case "TCP CLOSE_WAIT" -> ConnectionState.CLOSE_WAIT.number();
-      case "UDP UDP" -> 0;
-      case "SCTP ESTABLISHED" ->
-          ConnectionState.SCTP_ESTABLISHED.number() - ConnectionState.SCTP_NONE.number();
-      default -> -1;
-    };
-  }
-
-  private SyncEntry toSyncEntry(Entry entry, boolean template, int state, int method) {
-    Protocol protocol = entry.protocol.equals("IP") ? null : Protocol.valueOf(entry.protocol);
-    long mark =
-        protocol == null
-            ? Integer.toUnsignedLong(
-                ByteBuffer.wrap(entry.virtual.getAddress().getAddress()).getInt())
-            : template ? 0 : mark(entry, protocol);
+  private static SyncEntry toSyncEntry(KernelConnection entry, int state, int method, long mark) {
     return new SyncEntry(
-        protocol == null ? 0 : protocol.number(),
-        method | (template ? SyncEntry.TEMPLATE : 0),
+        entry.protocol().equals("IP") ? 0 : Protocol.valueOf(entry.protocol()).number(),
+        method | (entry.template() ? SyncEntry.TEMPLATE : 0),
         state,
-        new Endpoint(entry.client.getAddress(), entry.client.getPort()),
-        new Endpoint(entry.virtual.getAddress(), entry.virtual.getPort()),
-        new Endpoint(entry.server.address(), entry.server.port()),
+        new Endpoint(entry.client(), entry.clientPort()),
+        new Endpoint(entry.virtual(), entry.virtualPort()),
+        new Endpoint(entry.server().address(), entry.server().port()),
         mark,
-        Math.clamp(entry.expiresInSeconds, 1, Timeouts.MAX_SECONDS),
+        Math.clamp(entry.expiresInSeconds(), 1, Timeouts.MAX_SECONDS),
         null,
-        entry.engine == null || entry.callId == null
+        entry.engine() == null || entry.callId() == null
             ? null
-            : new SyncEntry.Persistence(entry.engine, entry.callId));
+            : new SyncEntry.Persistence(entry.engine(), entry.callId()));
   }
 
-  /** Returns the mark that a {@code match} line gives the entry's packets, or 0. */
-  private long mark(Entry entry, Protocol protocol) {
-    boolean ipv6 = entry.virtual.getAddress() instanceof Inet6Address;
-    return rules.stream()
+  /** Returns the mark of a template, or that which a {@code match} line gives the packets, or 0. */
+  private long mark(KernelConnection entry) {
+    if (entry.protocol().equals("IP")) {
+      return Integer.toUnsignedLong(ByteBuffer.wrap(entry.virtual().getAddress()).getInt());
+    }
+    if (entry.template() || services.rules().isEmpty()) {
+      return 0;
+    }
+    Protocol protocol = Protocol.valueOf(entry.protocol());
+    boolean ipv6 = entry.virtual() instanceof Inet6Address;
+    return services.rules().stream()
         .filter(rule -> (rule.ipVersion() == 6) == ipv6)
         .filter(rule -> rule.protocol() == null || rule.protocol() == protocol)
-        .filter(rule -> covers(rule.source(), rule.sourcePorts(), entry.client))
-        .filter(rule -> covers(rule.destination(), rule.destinationPorts(), entry.virtual))
+        .filter(r -> covers(r.source(), r.sourcePorts(), entry.client(), entry.clientPort()))
+        .filter(r ->
+            covers(r.destination(), r.destinationPorts(), entry.virtual(), entry.virtualPort()))
         .mapToLong(MarkRule::mark)
         .findFirst()
         .orElse(0);
   }
 
-  private static boolean covers(@Nullable Prefix network, Ports ports, InetSocketAddress endpoint) {
-    return (network == null || network.contains(endpoint.getAddress()))
-        && ports.first() <= endpoint.getPort()
-        && endpoint.getPort() <= ports.last();
+  private static boolean covers(
+      @Nullable Prefix network, Ports ports, InetAddress address, int port) {
+    return (network == null || network.contains(address))
+        && ports.first() <= port
+        && port <= ports.last();
   }
 }

@@ -14,6 +14,7 @@ import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,7 @@ final class LocalServiceIndex {
 
   private final ServiceTable table;
   private final Timeouts timeouts;
+  private final List<Service> markServices;
   private final Map<VirtualServer.Key, Service> services = new HashMap<>();
   private final Map<VirtualServer.Key, Map<RealKey, Real>> reals = new HashMap<>();
   private final Map<VirtualServer.Key, Endpoint> destinations = new HashMap<>();
@@ -49,6 +51,7 @@ final class LocalServiceIndex {
     this.table = table;
     this.timeouts = timeouts;
     table.services().forEach(s -> services.put(s.key(), s));
+    markServices = table.services().stream().filter(s -> s.key().mark() != 0).toList();
   }
 
   /**
@@ -58,6 +61,25 @@ final class LocalServiceIndex {
   @SuppressWarnings("ReferenceEquality")
   boolean matching(ServiceTable otherTable, Timeouts otherTimeouts) {
     return table == otherTable && timeouts.equals(otherTimeouts);
+  }
+
+  Timeouts defaultTimeouts() {
+    return timeouts;
+  }
+
+  List<ServiceTable.MarkRule> rules() {
+    return table.rules();
+  }
+
+  /** Returns the mark of some firewall-mark service that has this server, or 0 if none has. */
+  long markOf(RealKey server, boolean ipv6) {
+    for (Service service : markServices) {
+      if (service.key().ipv6() == ipv6
+          && findReal(service, server.address(), server.port()) != null) {
+        return service.key().mark();
+      }
+    }
+    return 0;
   }
 
   @Nullable Service service(VirtualServer.Key key) {

@@ -149,8 +149,8 @@ public final class ConnectionStoreReader {
   }
 
   /**
-   * Scans the table for changes. Returns null if there is no table, or if it was replaced during
-   * the scan.
+   * Scans the table for changes. Returns null if there is no table, if it was replaced during the
+   * scan, or if the scan needs more time.
    */
   public @Nullable Scan scan() {
     lock.lock();
@@ -162,7 +162,9 @@ public final class ConnectionStoreReader {
       long tableId = store.table();
       long nowNanos = clock.getAsLong();
       long scan = store.scan();
-      return isCurrentTable(tableId) ? new Scan(++scanCount, tableId, scan, nowNanos) : null;
+      return scan != 0 && isCurrentTable(tableId)
+          ? new Scan(++scanCount, tableId, scan, nowNanos - store.scanAgeNanos())
+          : null;
     } finally {
       lock.unlock();
     }

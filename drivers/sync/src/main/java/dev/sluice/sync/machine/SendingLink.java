@@ -54,6 +54,7 @@ public final class SendingLink {
 
   private @Nullable DirectorSummary sentSummary;
   private long lastScan;
+  private long flushedNanos;
 
   /**
    * Whether the round's first message has been written. It is written lazily, because an empty
@@ -163,6 +164,7 @@ public final class SendingLink {
     if (scan != null) {
       lastScan = scan.number();
       roundOpened = false;
+      flushedNanos = host.nanos();
       Round round = sender.startRound(scan.tableId(), scan.tableScan(), scan.atNanos());
       for (SyncedConnection.Server server : host.reader().readRemovedServers(round)) {
         writeInRound(new SyncMessage.ServerRemoved(server));
@@ -184,6 +186,12 @@ public final class SendingLink {
       return;
     }
     writePage(datedPage);
+    // Pages can be slow and nearly empty, and the receiver must not take that for silence.
+    if (host.nanos() - flushedNanos > SyncTiming.HEARTBEAT_INTERVAL_NANOS) {
+      flushedNanos = host.nanos();
+      writeInRound(new SyncMessage.Clock(flushedNanos));
+      transport.flush();
+    }
     status.addConnections(datedPage.page().connections().size());
     sender.advanceCursor(datedPage.page().next());
   }

@@ -10,12 +10,12 @@ import dev.sluice.lvs.ServiceTable.Ports;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Timeouts;
 import dev.sluice.lvs.connection.ConnectionState;
+import dev.sluice.lvs.connection.KernelConnection;
 import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.lvs.connection.SyncedConnection.Destination;
 import dev.sluice.lvs.connection.SyncedConnection.Server;
 import dev.sluice.sync.ipvs.SyncEntry.Endpoint;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -141,10 +141,12 @@ class IpvsSyncEntryConverterTest {
     BiFunction<Integer, String, Optional<SyncedConnection>> convert =
         (port, state) ->
             kernel.convert(
-                new KernelEntryConverter.Entry(
+                new KernelConnection(
                     "TCP",
-                    new InetSocketAddress(InetAddress.ofLiteral("192.0.2.1"), 5000),
-                    new InetSocketAddress(InetAddress.ofLiteral("10.0.0.1"), port),
+                    InetAddress.ofLiteral("192.0.2.1"),
+                    5000,
+                    InetAddress.ofLiteral("10.0.0.1"),
+                    port,
                     new RealKey(InetAddress.ofLiteral("10.1.0.1"), 8080),
                     state,
                     600,

@@ -143,6 +143,11 @@ public enum ConnectionState {
     };
   }
 
+  /** Returns whether the handshake is in progress. */
+  public boolean isHandshake() {
+    return isEmbryonic() && !isRefused();
+  }
+
   /**
    * Returns whether the server has refused the connection. This is meaningful only for an entry of
    * the embryonic (half-open) table.

@@ -78,6 +78,19 @@ public interface ConnectionStore {
   }
 
   /**
+   * Scans like {@link #scan(Set, Set)} while VIPs move, when even the youngest connection counts.
+   * Returns 0 if the scan needs more time, and the caller then repeats the call.
+   */
+  default long scanForHandover(Set<VirtualServer.Key> excludedServices) {
+    return scan(Set.of(), excludedServices);
+  }
+
+  /** Returns how long before the call that completed it the last scan had begun. */
+  default long scanAgeNanos() {
+    return 0;
+  }
+
+  /**
    * Returns whether a scan would find nothing that cannot wait for a second. This is cheaper than a
    * scan.
    */

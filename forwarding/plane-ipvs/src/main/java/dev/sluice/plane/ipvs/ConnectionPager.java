@@ -1,6 +1,7 @@
 package dev.sluice.plane.ipvs;
 
 import dev.sluice.lvs.DataPlane;
+import dev.sluice.lvs.connection.KernelConnection;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;

@@ -6,6 +6,7 @@ import dev.sluice.linux.socket.TcpAckProbe;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.connection.KernelConnection;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

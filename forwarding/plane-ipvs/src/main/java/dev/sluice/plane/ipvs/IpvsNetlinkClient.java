@@ -10,7 +10,9 @@ import dev.sluice.linux.netlink.NetlinkReader;
 import dev.sluice.linux.process.KernelModules;
 import dev.sluice.lvs.ForwardingPlane.Labels;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.connection.KernelConnection;
 import java.io.IOException;
+import java.net.Inet6Address;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -54,6 +56,20 @@ public final class IpvsNetlinkClient implements AutoCloseable {
 
   /** A change that was not made, and the positive errno. */
   public record Refused(KernelChange change, int errno) {
+    /** Returns whether a server was refused that is of another address family than its service. */
+    boolean mixesFamilies() {
+      return errno == Errno.EINVAL
+          && switch (change) {
+            case KernelChange.AddServer c -> differ(c.service(), c.server());
+            case KernelChange.EditServer c -> differ(c.service(), c.server());
+            default -> false;
+          };
+    }
+
+    private static boolean differ(VirtualServer.Key service, KernelServer server) {
+      return service.ipv6() != (server.key().address() instanceof Inet6Address);
+    }
+
     /** As an exception, which names the change. */
     public SyscallException exception() {
       return new SyscallException("netlink", errno, change.describe(Labels.PLAIN));

@@ -12,6 +12,9 @@ import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.PlaneWarning;
 import dev.sluice.lvs.PredictedServerChoice;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.connection.KernelConnection;
+import dev.sluice.lvs.connection.KernelConnectionTable;
+import dev.sluice.lvs.connection.LinkSettings;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -66,6 +69,8 @@ final class IpvsPlane implements DataPlane {
   private final Executor lister;
   private final Executor owner;
   private final IdleConnectionResetter resetter;
+  private final SyncRelay relay;
+  private final ResetHold resetHold = new ResetHold();
   private final ConnectionPager pages = new ConnectionPager(IpvsNetlinkClient::connections);
   private final KernelVersion version = KernelVersion.current();
   private final long tableSize;
@@ -117,6 +122,10 @@ final class IpvsPlane implements DataPlane {
     this.managed = managed;
     this.table = new KernelTableReconciler(kernel, managed, this::noteConnections);
     this.settings = new IpvsSettingsApplier(kernel, managed);
+    this.relay = new SyncRelay(kernel);
+    if (relay.hasThreads()) {
+      settings.adoptRelay();
+    }
     this.tableSize = kernel.info().connectionTableSize();
     this.status = new Status("ipvs", "", forwards(kernel, managed), List.of(), Map.of());
   }
@@ -137,6 +146,33 @@ final class IpvsPlane implements DataPlane {
     servicesOnOldScheduler.clear();
     run(() -> settings.configure(spec.settings()));
     updateWarnings();
+  }
+
+  @Override
+  public synchronized void configureLink(@Nullable LinkSettings link) {
+    boolean threads = SyncRelay.needsThreads(link);
+    // With the host's backup_only, a receiver must never run while that sysctl is not overridden.
+    run(() -> {
+      if (threads) {
+        settings.setRelay(true, link != null && link.standsBy());
+      }
+      relay.configure(link);
+      if (!threads) {
+        settings.setRelay(false, false);
+      }
+    });
+    resetHold.configure(link == null ? null : link.syncWait());
+    updateWarnings();
+  }
+
+  @Override
+  public @Nullable KernelConnectionTable kernelTable() {
+    return relay.isUsable() ? relay : null;
+  }
+
+  @Override
+  public void awaitConnections(boolean awaited) {
+    resetHold.set(awaited);
   }
 
   @Override
@@ -164,8 +200,9 @@ final class IpvsPlane implements DataPlane {
     }
     lastTable = desired;
     KernelTableReconciler.Outcome outcome =
-        callKernel(() -> table.apply(resetter.forKernel(desired)));
-    touched.addAll(outcome.done().keySet());
+        callKernel(() -> completeWithoutRelay(table.apply(resetter.forKernel(desired))));
+    resetHold.setServices(desired);
+    onChanged(outcome);
     settings.onTable(desired, !outcome.done().isEmpty());
     updateWarnings();
     if (!outcome.refused().isEmpty()) {
@@ -175,6 +212,30 @@ final class IpvsPlane implements DataPlane {
     int added = outcome.count(KernelChange.AddService.class);
     int removed = outcome.count(KernelChange.DeleteService.class);
     return new ApplyResult(added, outcome.done().size() - added - removed, removed, List.of());
+  }
+
+  /** The kernel adds or edits no server of another address family while a sync thread runs. */
+  private KernelTableReconciler.Outcome completeWithoutRelay(KernelTableReconciler.Outcome first) {
+    if (first.refused().stream().noneMatch(IpvsNetlinkClient.Refused::mixesFamilies)
+        || !relay.hasThreads()) {
+      return first;
+    }
+    relay.stopThreads();
+    try {
+      return first.followedBy(table.apply(resetter.forKernel(lastTable)));
+    } finally {
+      relay.reconcile();
+    }
+  }
+
+  private void onChanged(KernelTableReconciler.Outcome outcome) {
+    touched.addAll(outcome.done().keySet());
+    // An adopted table needs no change, but the relay has refused entries until it knew of it.
+    boolean first = relay.services().services().isEmpty() && !lastTable.services().isEmpty();
+    relay.onServices(lastTable, first || outcome.count(KernelChange.AddServer.class) > 0);
+    if (!resetHold.isHeld()) {
+      relay.requestMissingEntries();
+    }
   }
 
   /**
@@ -306,7 +367,7 @@ final class IpvsPlane implements DataPlane {
   public PacketTraceBatch trace(PacketTraceBatch.Filter filter, int after) {
     throw new PlaneException(
         "the kernel's IPVS does not tell what it does with a packet: use tcpdump and"
-            + " 'ipvsadm -Lnc', or the eBPF plane");
+            + " 'ipvsadm -Lnc'");
   }
 
   @Override
@@ -320,6 +381,8 @@ final class IpvsPlane implements DataPlane {
   public synchronized void tick() {
     managed.write();
     settings.tick();
+    relay.reconcile();
+    resetHold.tick();
     // Probes go out a tick after their server was deleted, when the kernel has expired the entries.
     resetter.tick();
     if (resetter.hasListed()) {
@@ -379,8 +442,8 @@ final class IpvsPlane implements DataPlane {
             suspect.add(key);
           }
         });
-    KernelTableReconciler.Outcome outcome = table.repair(suspect);
-    touched.addAll(outcome.done().keySet());
+    KernelTableReconciler.Outcome outcome = completeWithoutRelay(table.repair(suspect));
+    onChanged(outcome);
     updateWarnings();
     if (!outcome.refused().isEmpty()) {
       throw new PlaneException(IpvsOperatorMessages.refused(outcome.refused(), labels));
@@ -420,6 +483,7 @@ final class IpvsPlane implements DataPlane {
     }
     totals = newTotals;
     foreignServices = foreign;
+    relay.setForeignServices(foreign);
     return suspect;
   }
 
@@ -445,6 +509,10 @@ final class IpvsPlane implements DataPlane {
         .forEach((key, all) -> all.forEach(s -> foreign.add(new PlaneWarning.Entry(key, s))));
     List<PlaneWarning> current = new ArrayList<>(settings.warnings());
     managed.fault().ifPresent(current::add);
+    Optional.ofNullable(relay.fault())
+        .or(() -> Optional.ofNullable(resetHold.fault()))
+        .ifPresent(
+            fault -> current.add(new PlaneWarning(PlaneWarning.Kind.RELAY_FAILED, "", fault)));
     if (!foreign.isEmpty()) {
       current.add(
           IpvsOperatorMessages.foreign(
@@ -480,6 +548,7 @@ final class IpvsPlane implements DataPlane {
   @Override
   public synchronized void remove() {
     lastTable = ServiceTable.empty();
+    run(() -> relay.configure(null));
     KernelTableReconciler.Outcome outcome = callKernel(() -> table.apply(ServiceTable.empty()));
     run(settings::restore);
     managed.delete();
@@ -492,6 +561,8 @@ final class IpvsPlane implements DataPlane {
   public synchronized void close() {
     closed = true;
     pages.close();
+    relay.close();
+    resetHold.close();
     kernel.close();
   }
 

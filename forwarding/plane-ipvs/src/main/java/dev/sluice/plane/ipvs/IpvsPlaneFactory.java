@@ -1,11 +1,16 @@
 package dev.sluice.plane.ipvs;
 
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.PlaneFactory;
 import dev.sluice.lvs.PlaneSpec;
+import java.net.InetAddress;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 
@@ -16,6 +21,9 @@ import java.util.concurrent.Executor;
  * state, so any thread may call it.
  */
 public final class IpvsPlaneFactory implements PlaneFactory {
+  private static final VirtualServer.Key PROBED_SERVICE =
+      new VirtualServer.Key(InetAddress.ofLiteral("100::1"), 9, Protocol.TCP, 0);
+
   private final Path runtimeDir;
   private final boolean keepsHostDefaults;
 
@@ -51,6 +59,24 @@ public final class IpvsPlaneFactory implements PlaneFactory {
       return Optional.empty();
     } catch (SyscallException e) {
       return Optional.of(IpvsOperatorMessages.unavailable(e));
+    }
+  }
+
+  /**
+   * Asks the kernel for a scheduler, which loads its module.
+   *
+   * @return what to do if the kernel lacks it; empty if it has it, or cannot be asked
+   */
+  public static Optional<String> remedyIfMissing(String scheduler) {
+    // The kernel looks for the scheduler before it refuses this prefix, so nothing is ever added.
+    var invalid = new KernelService(PROBED_SERVICE, scheduler, 0, 0, /* clientPrefix= */ 0, null);
+    try (IpvsNetlinkClient kernel = IpvsNetlinkClient.open()) {
+      return kernel.change(List.of(new KernelChange.AddService(invalid))).stream()
+          .filter(refused -> refused.errno() == Errno.ENOENT)
+          .map(_ -> UnsupportedServiceFinder.moduleRemedy(scheduler))
+          .findAny();
+    } catch (SyscallException _) {
+      return Optional.empty();
     }
   }
 

@@ -9,6 +9,7 @@ import dev.sluice.lvs.PersistentFixCommands;
 import dev.sluice.lvs.PlaneWarning;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Timeouts;
+import dev.sluice.lvs.connection.KernelConnectionTable;
 import java.io.File;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -52,6 +53,18 @@ final class IpvsSettingsApplier {
   /** Retries are rare, because each one writes the file of the original values. */
   private static final int RETRY_INTERVAL_TICKS = 10;
 
+  /**
+   * With these, the kernel reports each connection when it is established, and again with its first
+   * packet after 10 s. They override the file, in which they are meant for lvs_sync_daemon.
+   */
+  private static final Map<String, Integer> RELAY =
+      Map.of(
+          "sync_version", 1,
+          "sync_ports", 1,
+          "sync_persist_mode", 0,
+          "sync_threshold", 0,
+          "sync_refresh_period", KernelConnectionTable.REFRESH_SECONDS);
+
   private final IpvsNetlinkClient kernel;
   private final OwnedIpvsEntries managed;
   private Map<String, Integer> configured = Map.of();
@@ -64,6 +77,8 @@ final class IpvsSettingsApplier {
   private boolean expireTemplates;
 
   private boolean hasTable;
+  private boolean relays;
+  private boolean standsBy;
   private boolean keepsHostDefaults;
 
   /** Whether a drain ends by resetting its connections, which needs {@code expire_nodest_conn}. */
@@ -81,6 +96,24 @@ final class IpvsSettingsApplier {
 
   void keepHostDefaults() {
     keepsHostDefaults = true;
+  }
+
+  /** Keeps the sysctls of a killed daemon's relay until {@link #setRelay} is called. */
+  void adoptRelay() {
+    relays = true;
+  }
+
+  /**
+   * Sets whether the kernel's sync threads run for the {@link SyncRelay}.
+   *
+   * @param standby whether all VIPs are at other directors
+   */
+  void setRelay(boolean on, boolean standby) {
+    if (on != relays || (on && standby != standsBy)) {
+      relays = on;
+      standsBy = standby;
+      applySysctls();
+    }
   }
 
   /** Applies the settings of a configuration. */
@@ -150,6 +183,13 @@ final class IpvsSettingsApplier {
       wanted.put(QUIESCENT, 1);
     }
     wanted.putAll(configured);
+    if (relays) {
+      wanted.putAll(RELAY);
+    }
+    // The relay's receiver always runs, and with backup_only it would end all forwarding.
+    if (relays && !standsBy) {
+      wanted.put("backup_only", 0);
+    }
     wanted.keySet().removeAll(NO_SYSCTLS);
     TemporarySysctls.revert(
         names().stream()
@@ -189,7 +229,7 @@ final class IpvsSettingsApplier {
   /** The kernel has threshold and period in one sysctl. */
   private String text(String name, int value) {
     return name.equals("sync_threshold")
-        ? value + " " + configured.getOrDefault("sync_period", SYNC_PERIOD)
+        ? value + " " + (relays ? 0 : configured.getOrDefault("sync_period", SYNC_PERIOD))
         : Integer.toString(value);
   }
 

@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,6 +72,14 @@ final class KernelTableReconciler {
      */
     int count(Class<? extends KernelChange> kind) {
       return (int) done.values().stream().filter(c -> kind.isInstance(c.getFirst())).count();
+    }
+
+    /** Adds the outcome of a second attempt at what was refused. */
+    Outcome followedBy(Outcome retry) {
+      Map<VirtualServer.Key, List<KernelChange>> all = new LinkedHashMap<>(done);
+      retry.done.forEach((service, changes) ->
+          all.merge(service, changes, (a, b) -> Stream.concat(a.stream(), b.stream()).toList()));
+      return new Outcome(all, retry.refused);
     }
   }
 

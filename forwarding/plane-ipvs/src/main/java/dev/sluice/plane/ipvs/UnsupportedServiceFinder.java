@@ -23,8 +23,6 @@ import java.util.Set;
  * about those.
  */
 final class UnsupportedServiceFinder {
-  private static final String OR_XDP = ", or the eBPF plane";
-
   private UnsupportedServiceFinder() {}
 
   /**
@@ -41,11 +39,11 @@ final class UnsupportedServiceFinder {
       return unsupported(s, "there is no scheduler " + s.scheduler(), "another lb_algo");
     }
     if (s.scheduler().equals(SchedulerKind.MAGLEV.label())) {
-      return unsupported(s, "IPVS has no scheduler maglev", "lb_algo mh with mh-fallback" + OR_XDP);
+      return unsupported(s, "IPVS has no scheduler maglev", "lb_algo mh with mh-fallback");
     }
     if (!s.features().access().allowsEverybody()) {
       return unsupported(
-          s, "IPVS has no access lists", "rules of nftables instead of allow and deny" + OR_XDP);
+          s, "IPVS has no access lists", "rules of nftables instead of allow and deny");
     }
     if (engine != null && !engine.equals("sip")) {
       return unsupported(s, "there is no persistence engine " + engine, "sip, or none");
@@ -64,7 +62,7 @@ final class UnsupportedServiceFinder {
       return unsupported(
           s,
           "this kernel cannot load " + modules(KernelService.of(s)),
-          "another lb_algo, or 'modprobe' and a reload; list the module in /etc/modules-load.d");
+          moduleRemedy(s.scheduler()));
     }
     for (Real real : s.reals()) {
       Optional<Unsupported> problem = findUnsupported(s, real, kernel);
@@ -77,7 +75,7 @@ final class UnsupportedServiceFinder {
 
   private static Optional<Unsupported> findUnsupported(Service s, Real real, KernelVersion kernel) {
     if (real.method() == ForwardingMethod.FULLNAT) {
-      return unsupported(s, "IPVS has no lb_kind FNAT", "lb_kind NAT with masquerading" + OR_XDP);
+      return unsupported(s, "IPVS has no lb_kind FNAT", "lb_kind NAT with masquerading");
     }
     boolean tunnel = real.method() == ForwardingMethod.TUN;
     if (tunnel && real.tunnel().type() != Tunnel.Type.IPIP && !kernel.atLeast(5, 3)) {
@@ -100,6 +98,12 @@ final class UnsupportedServiceFinder {
    */
   static String modules(KernelService s) {
     return "ip_vs_" + s.scheduler() + (s.engine() == null ? "" : " or ip_vs_pe_" + s.engine());
+  }
+
+  /** Says what to do about a scheduler whose module the kernel cannot load. */
+  static String moduleRemedy(String scheduler) {
+    return "use another lb_algo, or install the module%s and reload; a container needs it loaded on its host"
+        .formatted(scheduler.equals("mh") ? " (RHEL 8 has it in kernel-modules-extra)" : "");
   }
 
   private static Optional<Unsupported> unsupported(Service s, String reason, String remedy) {

@@ -3,6 +3,7 @@ package dev.sluice.plane.ipvs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lvs.DataPlane;
+import dev.sluice.lvs.connection.KernelConnection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;

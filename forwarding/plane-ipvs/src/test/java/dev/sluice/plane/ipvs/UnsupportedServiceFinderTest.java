@@ -54,6 +54,6 @@ class UnsupportedServiceFinderTest {
   void fullNatIsNotTakenForNat() {
     var real = new ServiceTable.Real(GRE.reals().getFirst().key(), 1, ForwardingMethod.FULLNAT);
     assertThat(verdict(SampleServices.of(GRE.key(), "rr", List.of(real)), "6.1.0"))
-        .contains("FNAT", "eBPF plane");
+        .contains("FNAT", "NAT with masquerading");
   }
 }

@@ -312,6 +312,7 @@ public final class ServiceDiagnostics {
       case STATE_NOT_STORED ->
           ProblemCode.STATE_NOT_STORED.of(Subject.of(Subject.Kind.FILE, warning.key()), diagnosis);
       case FOREIGN_ENTRIES -> ProblemCode.IPVS_FOREIGN_ENTRIES.of(Subject.DIRECTOR, diagnosis);
+      case RELAY_FAILED -> ProblemCode.IPVS_SYNC_FAILED.of(Subject.DIRECTOR, diagnosis);
       case SYN_PROXY_REFUSED -> ProblemCode.SYN_PROXY_REFUSED.of(Subject.DIRECTOR, diagnosis);
       case NO_TIMESTAMPS -> ProblemCode.SYN_PROXY_NO_TIMESTAMPS.of(Subject.DIRECTOR, diagnosis);
     };

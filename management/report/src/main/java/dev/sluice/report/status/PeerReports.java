@@ -180,8 +180,8 @@ public final class PeerReports {
           case NOT_SENT ->
               new Diagnosis(
                   p.label()
-                      + " sends no sync datagrams, as it runs an older version or has no service",
-                  "upgrade it, and give it the same services");
+                      + " sends no sync datagrams, as it forwards with IPVS, runs an older version or has no service",
+                  "give it the same data plane, version and services");
           case PAUSED ->
               new Diagnosis(
                   p.label()

@@ -10,8 +10,8 @@ import dev.sluice.director.manual.IpvsadmRecordConverter;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.connection.KernelConnection;
 import dev.sluice.plane.ipvs.KernelChange;
-import dev.sluice.plane.ipvs.KernelConnection;
 import dev.sluice.plane.ipvs.KernelServer;
 import dev.sluice.plane.ipvs.KernelService;
 import dev.sluice.plane.ipvs.KernelStats;
@@ -34,8 +34,7 @@ final class KernelIpvsRecordConverter {
   private static final int SCHEDULER_FLAGS =
       IpvsService.FALLBACK | IpvsService.PORT | IpvsService.THIRD;
 
-  private static final String NO_FULL_NAT =
-      "the kernel's IPVS has no full NAT; use -m, or the eBPF plane";
+  private static final String NO_FULL_NAT = "the kernel's IPVS has no full NAT; use -m";
 
   private KernelIpvsRecordConverter() {}
 

@@ -79,7 +79,7 @@ public final class GlobalLvsKeywords {
           .absentIsError()
           .meaning(
               "Share connections with the kernel's IPVS sync protocol, for pairs in which a"
-                  + " director forwards with IPVS. Between eBPF directors use connection_sync.");
+                  + " director runs keepalived. Between two sluice directors use connection_sync.");
 
   static {
     KEYWORDS

@@ -26,12 +26,10 @@ import org.jspecify.annotations.Nullable;
  * are kept apart from the others, because they apply only if IPVS is the data plane.
  *
  * <p>A service that would serve the wrong clients, or serve them wrongly, is not served at all. Any
- * other service runs without the unsupported line. See docs/concepts/ipvs.md#what-ipvs-cannot-do.
+ * other service runs without the unsupported line. No remedy names eBPF, because most directors
+ * with IPVS cannot use it. See docs/concepts/ipvs.md#what-ipvs-cannot-do.
  */
 public final class IpvsLint {
-  private static final String OR_USE_EBPF =
-      "; or switch to the eBPF data plane with 'lvs_plane xdp'";
-
   private static final String NO_REDISPATCH =
       "clients of a failed server are not sent to another server, and fail until a regular check notices";
 
@@ -56,7 +54,7 @@ public final class IpvsLint {
     if (config.kubernetes != null && built.kubernetes() != null) {
       lint.checkKubernetes(config.kubernetes.at, built.kubernetes());
     }
-    lint.checkSettings(config, built);
+    lint.checkSettings(config);
     lint.reportDefaultRedispatch(config);
     return lint.found.list();
   }
@@ -86,7 +84,7 @@ public final class IpvsLint {
               + instance
               + ", which has no_accept",
           LoadResult.DROPPED_BEFORE_IPVS,
-          "remove no_accept" + OR_USE_EBPF);
+          "remove no_accept");
     }
   }
 
@@ -126,7 +124,7 @@ public final class IpvsLint {
           at,
           "kubernetes has connection_log, which the kernel's IPVS does not support",
           "the Services run without it",
-          LOG_BY_FIREWALL + OR_USE_EBPF);
+          LOG_BY_FIREWALL);
     }
   }
 
@@ -142,7 +140,7 @@ public final class IpvsLint {
         at,
         what + ", which the kernel's IPVS does not support",
         "nobody is served",
-        remedy + OR_USE_EBPF);
+        remedy);
   }
 
   private void reportIgnored(VirtualServerBuilder b, VirtualServer server) {
@@ -180,7 +178,7 @@ public final class IpvsLint {
               + b.label()
               + " has redispatch, which the kernel's IPVS does not support",
           NO_REDISPATCH,
-          "write 'redispatch off' and a short delay_loop" + OR_USE_EBPF);
+          "write 'redispatch off' and a short delay_loop");
     }
     if (limits.connectionLog() != null) {
       reportIgnored(b, "connection_log", LOG_BY_FIREWALL);
@@ -194,7 +192,7 @@ public final class IpvsLint {
           b.at,
           "virtual_server " + b.label() + " has match, which the kernel's IPVS does not support",
           LoadResult.UNMARKED_FOR_IPVS,
-          "add an nftables or iptables rule that sets the mark" + OR_USE_EBPF);
+          "add an nftables or iptables rule that sets the mark");
     }
   }
 
@@ -207,7 +205,7 @@ public final class IpvsLint {
             + what
             + ", which the kernel's IPVS does not support",
         "the service runs without it",
-        remedy + OR_USE_EBPF);
+        remedy);
   }
 
   /**
@@ -229,16 +227,16 @@ public final class IpvsLint {
                 b.at,
                 "the kernel's IPVS does not support redispatch, which is the default in a cluster",
                 NO_REDISPATCH,
-                "write 'redispatch off' in each virtual_server" + OR_USE_EBPF));
+                "write 'redispatch off' in each virtual_server"));
   }
 
-  private void checkSettings(ConfigurationBuilder config, Configuration built) {
+  private void checkSettings(ConfigurationBuilder config) {
     for (ConfigToken name : config.ebpfOnlySettings) {
       reportIgnored(
           name.at(),
           "the kernel's IPVS has no setting '" + name.text() + "'",
           "it is ignored",
-          "remove the line" + OR_USE_EBPF);
+          "remove the line");
     }
     for (ConfigToken name : config.nonNumericSettings) {
       reportIgnored(
@@ -246,17 +244,6 @@ public final class IpvsLint {
           "'" + name.text() + "' has a value that is not passed to the kernel's IPVS",
           "it is ignored",
           "set net.ipv4.vs." + name.text() + " in /etc/sysctl.d");
-    }
-    if (config.connectionSync != null
-        && !(config.cluster != null && built.hasSyncDaemon())
-        && (built.kubernetes() != null
-            || config.virtualServers.stream().anyMatch(b -> b.server != null))) {
-      reportIgnored(
-          config.connectionSync.at,
-          "the kernel's IPVS cannot share its connections by connection_sync",
-          (config.cluster == null ? "the block is ignored" : "a failover resets connections")
-              + (built.hasSyncDaemon() ? "" : ", and 'sluice switchover' needs --force"),
-          "add lvs_sync_daemon to global_defs on all directors" + OR_USE_EBPF);
     }
   }
 

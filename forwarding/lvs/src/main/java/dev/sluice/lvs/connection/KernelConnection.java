@@ -1,4 +1,4 @@
-package dev.sluice.plane.ipvs;
+package dev.sluice.lvs.connection;
 
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
@@ -16,8 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * An entry of the IPVS connection table, parsed from a line of {@code /proc/net/ip_vs_conn}
  * (written by the kernel's {@code ip_vs_conn_seq_show}). The entry is a connection, or a template
- * that keeps a persistent client on its server. {@link IpvsNetlinkClient#connections} streams these
- * entries.
+ * that keeps a persistent client on its server.
  *
  * @param protocol {@code TCP}, {@code UDP} or {@code SCTP}; or {@code IP} for a template of a
  *     firewall-mark service, whose mark is in the first bytes of the virtual address
@@ -43,7 +42,7 @@ public record KernelConnection(
    * Parses a line. Returns empty for the heading, and for the continuation of a Call-ID that
    * contains a line break.
    */
-  static Optional<KernelConnection> parse(String line) {
+  public static Optional<KernelConnection> parse(String line) {
     String[] tokens = SPACES.split(line, COLUMNS + 2);
     if (tokens.length < COLUMNS) {
       return Optional.empty();
@@ -83,7 +82,7 @@ public record KernelConnection(
    * Converts the entry to the form that all data planes use. Returns empty for a protocol that no
    * service can have.
    */
-  Optional<DataPlane.Connection> connection() {
+  public Optional<DataPlane.Connection> connection() {
     VirtualServer.Key service =
         switch (protocol) {
           case "TCP", "UDP", "SCTP" ->
