@@ -39,6 +39,7 @@ public record DataPlaneCheck(
    */
   public static DataPlaneCheck of(
       @Nullable StatusReport daemon, HostFacts.@Nullable CheckedFile subject, RuntimeDir runtime) {
+    LoadResult file = subject == null ? null : subject.loaded();
     if (daemon != null && daemon.plane().kind() != PlaneType.NONE) {
       StatusReport.Plane plane = daemon.plane();
       String reason = plane.reason() == null ? "" : ", as " + plane.reason();
@@ -49,10 +50,9 @@ public record DataPlaneCheck(
               (plane.kind() == PlaneType.XDP ? "eBPF" : plane.kind().wireName())
                   + " forwards"
                   + reason),
-          plane.kind() == PlaneType.XDP ? LOADED : null,
+          plane.kind() == PlaneType.XDP ? LOADED : refusalBesideIpvs(runtime, file),
           plane.interfaces());
     }
-    LoadResult file = subject == null ? null : subject.loaded();
     PlaneWish wish = file == null ? PlaneWish.AUTO : file.configuration().global().lvs().lvsPlane();
     // An unprivileged user may use neither plane, so a failed attempt would say nothing about the
     // host.
@@ -68,9 +68,24 @@ public record DataPlaneCheck(
       return new DataPlaneCheck(false, null, DoctorFinding.ok("bpf", untried), List.of());
     }
     PlaneKindForecast next = PlaneKindForecast.of(runtime, file);
-    return of(
-        next,
-        next.decision().isIpvs() ? PlaneKindDecision.ipvsUnavailableReason().orElse(null) : null);
+    if (!next.decision().isIpvs()) {
+      return of(next, null);
+    }
+    DoctorFinding chosen = of(next, PlaneKindDecision.ipvsUnavailableReason().orElse(null)).finding;
+    return new DataPlaneCheck(true, chosen, refusalBesideIpvs(runtime, file), List.of());
+  }
+
+  /** With {@code auto}, returns why a director with IPVS could not change to eBPF. */
+  private static @Nullable DoctorFinding refusalBesideIpvs(
+      RuntimeDir runtime, @Nullable LoadResult file) {
+    boolean auto = file == null || file.configuration().global().lvs().lvsPlane() == PlaneWish.AUTO;
+    String failure = auto ? PlaneKindForecast.tryPrograms(runtime, file) : null;
+    return failure == null ? null : DoctorFinding.warn("bpf", failure, "stay with IPVS");
+  }
+
+  /** Returns whether IPVS is the plane, and eBPF is known to be no alternative. */
+  boolean onlyIpvs() {
+    return ipvs && programs != null;
   }
 
   /**

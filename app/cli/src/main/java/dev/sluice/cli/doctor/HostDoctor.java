@@ -64,7 +64,7 @@ public final class HostDoctor {
     if (facts.checkedFile() != null) {
       doctor.findings.addAll(HostConfigurationCheck.examine(facts, facts.checkedFile(), ipvs));
     }
-    doctor.findings.addAll(NetfilterCheck.examine(facts, services, ipvs));
+    doctor.findings.addAll(NetfilterCheck.examine(facts, services, plane));
     doctor.findings.addAll(FullNatCheck.checkFailover(facts.kernel(), configuration));
     doctor.findings.addAll(OtherDaemonsCheck.examine(facts, ipvs));
     if (bpf) {

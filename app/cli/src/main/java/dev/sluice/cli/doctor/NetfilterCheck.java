@@ -60,13 +60,13 @@ final class NetfilterCheck {
   }
 
   static List<DoctorFinding> examine(
-      HostFacts facts, List<ForwardedService> services, boolean ipvs) {
+      HostFacts facts, List<ForwardedService> services, DataPlaneCheck plane) {
     if (services.isEmpty()) {
       return List.of();
     }
     var check = new NetfilterCheck(facts, services);
-    if (ipvs) {
-      check.examineForIpvs();
+    if (plane.ipvs()) {
+      check.examineForIpvs(plane.onlyIpvs());
     } else {
       check.examineForEbpf();
     }
@@ -117,7 +117,7 @@ final class NetfilterCheck {
             .covering(ProblemCode.FIREWALL_BYPASSED, Addresses.text(bypass.vip())));
   }
 
-  private void examineForIpvs() {
+  private void examineForIpvs(boolean onlyIpvs) {
     var steps = new ArrayList<DoctorFinding>();
     for (FirewallBypass bypass : audit.bypasses(audited)) {
       switch (bypass.kind()) {
@@ -130,7 +130,7 @@ final class NetfilterCheck {
         case REDIRECTED, SSH_BANS -> {}
       }
     }
-    if (configuration.global().lvs().lvsPlane() != PlaneWish.AUTO) {
+    if (onlyIpvs || configuration.global().lvs().lvsPlane() != PlaneWish.AUTO) {
       return;
     }
     if (audit.ipvsUsesConntrack()) {

@@ -10,6 +10,7 @@ import dev.sluice.cli.help.SubcommandRunner;
 import dev.sluice.cli.rollout.WorkingCopy;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.model.forwarding.FullNat;
+import dev.sluice.daemon.plane.PlaneKindForecast;
 import dev.sluice.daemon.reload.ConfigFileReplacer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.FileError;
@@ -107,12 +108,21 @@ public final class InitCommand implements Subcommand {
     if (cluster.key().normalize().equals(file.normalize())) {
       throw CommandException.usage("init: FILE and --key must be two files");
     }
+    var machine = ConfigEnvironment.ofThisHost();
+    boolean onDirector =
+        cluster.directors().stream().anyMatch(each -> machine.isHostAddress(each.address()));
+    boolean ipvs =
+        onDirector
+            && !cluster.servers().isEmpty()
+            && PlaneKindForecast.of(context.runtime(), null).decision().isIpvs();
+    if (ipvs && cluster.method() == NewClusterTemplate.Method.FNAT) {
+      throw CommandException.failed(
+          "this machine cannot forward with eBPF, and IPVS has no full NAT: use --method DR or NAT");
+    }
     PrintStream out = context.terminal().out();
     out.println(ensureKey(cluster.key()));
-    out.println(write(file, cluster.configuration().getBytes(StandardCharsets.UTF_8), exists));
-    var machine = ConfigEnvironment.ofThisHost();
-    if (cluster.directors().stream()
-        .anyMatch(director -> machine.isHostAddress(director.address()))) {
+    out.println(write(file, cluster.configuration(ipvs).getBytes(StandardCharsets.UTF_8), exists));
+    if (onDirector) {
       warnOfOtherNetworks(cluster, out);
       out.println("\nsluice doctor -f " + file);
       if (SubcommandRunner.run(
@@ -124,7 +134,7 @@ public final class InitCommand implements Subcommand {
       out.println(
           "\nThis machine has no director's address: run 'sluice doctor' on each director.");
     }
-    out.print("\nRemaining steps:\n\n" + cluster.remainingSteps(file));
+    out.print("\nRemaining steps:\n\n" + cluster.remainingSteps(file, ipvs));
     return ExitCode.OK;
   }
 

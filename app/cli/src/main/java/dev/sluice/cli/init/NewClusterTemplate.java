@@ -37,9 +37,17 @@ record NewClusterTemplate(
     FNAT
   }
 
-  String configuration() {
+  /** Returns the file; {@code ipvs} says that the kernel has refused eBPF. */
+  String configuration(boolean ipvs) {
     String address = Addresses.text(vip.address);
-    var text = new StringBuilder("cluster {\n  key " + key + "\n");
+    var text = new StringBuilder();
+    if (ipvs) {
+      text.append("global_defs {\n  lvs_plane ipvs    # this kernel cannot forward with eBPF\n}\n");
+      if (method == Method.DR && !otherServers().equals(servers)) {
+        text.append("lvs_settings {\n  backup_only 1\n}\n");
+      }
+    }
+    text.append("cluster {\n  key " + key + "\n");
     directors.forEach(
         d -> text.append("  director %s %s\n".formatted(d.name, Addresses.text(d.address))));
     text.append("}\n");
@@ -72,7 +80,7 @@ record NewClusterTemplate(
     return text.toString();
   }
 
-  String remainingSteps(Path file) {
+  String remainingSteps(Path file, boolean ipvs) {
     String name = file.toString();
     return """
     1. %s
@@ -87,12 +95,15 @@ record NewClusterTemplate(
     Make later changes with 'sluice edit'.
     """
         .formatted(
-            firstStep(),
-            firewall(),
+            firstStep(ipvs),
+            firewall()
+                + (ipvs
+                    ? "   With IPVS, the directors must also accept the service's port from clients.\n"
+                    : ""),
             name.matches("[\\w./-]+") ? name : "'" + name.replace("'", "'\\''") + "'");
   }
 
-  private String firstStep() {
+  private String firstStep(boolean ipvs) {
     String numbers = list(ports.stream().map(String::valueOf));
     if (program != null) {
       return "On each director, start %s, and allow TCP port %s from the clients.\n"
@@ -109,14 +120,28 @@ record NewClusterTemplate(
     On each server (%s), start the service, and allow TCP port %s from
        the clients and the directors. %s\
     """
-        .formatted(list(servers.stream().map(Addresses::text)), numbers, serverStep());
+        .formatted(list(servers.stream().map(Addresses::text)), numbers, serverStep(ipvs));
   }
 
-  private String serverStep() {
-    List<InetAddress> others =
-        servers.stream()
-            .filter(server -> directors.stream().noneMatch(d -> d.address().equals(server)))
-            .toList();
+  /** Returns the servers that are not directors. */
+  private List<InetAddress> otherServers() {
+    return servers.stream()
+        .filter(server -> directors.stream().noneMatch(d -> d.address().equals(server)))
+        .toList();
+  }
+
+  private String serverStep(boolean ipvs) {
+    if (ipvs && method == Method.DR) {
+      // IPVS has no redispatch, so a dropped refusal would only make the client wait.
+      return """
+      Then paste this into a root shell there. It survives a reboot,
+         and is what 'sluice realserver script %s' prints:
+
+      %s\
+      """
+          .formatted(Addresses.text(vip.address), RealServerSetupScript.of(vip.address, null));
+    }
+    List<InetAddress> others = otherServers();
     if (method != Method.DR || others.equals(servers)) {
       return serverStep("there");
     }

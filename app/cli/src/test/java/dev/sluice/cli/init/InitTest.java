@@ -8,6 +8,7 @@ import dev.sluice.cli.command.Terminal;
 import dev.sluice.cli.help.SubcommandRunner;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
+import dev.sluice.config.Diagnostic;
 import dev.sluice.config.LoadResult;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -47,7 +48,7 @@ class InitTest {
     LoadResult loaded =
         ConfigLoader.parse(
             "sluice.conf",
-            interview(options, null).configuration(),
+            interview(options, null).configuration(false),
             ConfigEnvironment.ofDirector("lb2"));
     assertThat(loaded.diagnostics()).isEmpty();
     assertThat(loaded.configuration().virtualServers()).isNotEmpty();
@@ -81,13 +82,29 @@ class InitTest {
   void directorsThatAreServersNeedNoFurtherStep() {
     String both = PAIR + "--vip 192.0.2.10 --server 192.0.2.11 --server 192.0.2.12";
     NewClusterTemplate pair = interview(both, null);
-    assertThat(pair.configuration())
+    assertThat(pair.configuration(false))
         .contains("lb_kind DR", "real_server 192.0.2.11 80", "real_server 192.0.2.12 80");
-    assertThat(pair.remainingSteps(Path.of("sluice.conf")))
+    assertThat(pair.remainingSteps(Path.of("sluice.conf"), false))
         .contains("sluice drain machine")
         .doesNotContain("paste");
-    assertThat(interview(both + " --server 192.0.2.21", null).remainingSteps(Path.of("x")))
+    assertThat(interview(both + " --server 192.0.2.21", null).remainingSteps(Path.of("x"), false))
         .contains("paste this into a root shell on 192.0.2.21.");
+  }
+
+  @Test
+  void withoutEbpfTheFileAsksForIpvsAndTheDirectorsArePreparedAsServers() {
+    NewClusterTemplate pair =
+        interview(PAIR + "--vip 192.0.2.10 --server 192.0.2.11 --server 192.0.2.12", null);
+    String file = pair.configuration(true);
+    assertThat(file).contains("lvs_plane ipvs", "backup_only 1");
+    assertThat(
+            ConfigLoader.parse("x", file, ConfigEnvironment.ofDirector("lb2"))
+                .forIpvs()
+                .diagnostics())
+        .allMatch(d -> d.severity() == Diagnostic.Severity.INFO);
+    assertThat(pair.remainingSteps(Path.of("x"), true))
+        .contains("paste this into a root shell", "accept the service's port")
+        .doesNotContain("--drop-refusals");
   }
 
   @Test
@@ -95,11 +112,13 @@ class InitTest {
     NewClusterTemplate pair =
         interview(PAIR + "--vip 192.0.2.10 --program nginx --port 80,443", null);
     LoadResult loaded =
-        ConfigLoader.parse("x", pair.configuration(), ConfigEnvironment.ofDirector("lb2"));
+        ConfigLoader.parse("x", pair.configuration(false), ConfigEnvironment.ofDirector("lb2"));
     assertThat(loaded.diagnostics()).isEmpty();
     assertThat(loaded.configuration().trackers().programs().getFirst().checks()).hasSize(2);
-    assertThat(pair.configuration().lines()).hasSizeLessThanOrEqualTo(20);
-    assertThat(pair.remainingSteps(folder)).contains("start nginx").doesNotContain("each server");
+    assertThat(pair.configuration(false).lines()).hasSizeLessThanOrEqualTo(20);
+    assertThat(pair.remainingSteps(folder, false))
+        .contains("start nginx")
+        .doesNotContain("each server");
 
     var answers = List.of("192.0.2.11 192.0.2.12", "192.0.2.10", "80 443", "nginx").iterator();
     assertThat(interview("", _ -> answers.next())).isEqualTo(pair);
@@ -109,11 +128,13 @@ class InitTest {
   void withoutServersOrAProgramTheFileHasAVipAlone() {
     NewClusterTemplate pair = interview(PAIR + "--vip 192.0.2.10", null);
     LoadResult loaded =
-        ConfigLoader.parse("x", pair.configuration(), ConfigEnvironment.ofDirector("lb2"));
+        ConfigLoader.parse("x", pair.configuration(false), ConfigEnvironment.ofDirector("lb2"));
     assertThat(loaded.diagnostics()).isEmpty();
     assertThat(loaded.configuration().vrrpInstances()).hasSize(1);
-    assertThat(pair.configuration()).doesNotContain("virtual_server", "track_program");
-    assertThat(pair.remainingSteps(folder)).contains("track_script").doesNotContain("each server");
+    assertThat(pair.configuration(false)).doesNotContain("virtual_server", "track_program");
+    assertThat(pair.remainingSteps(folder, false))
+        .contains("track_script")
+        .doesNotContain("each server");
 
     var answers = List.of("192.0.2.11 192.0.2.12", "192.0.2.10", "", "none").iterator();
     assertThat(interview("", _ -> answers.next())).isEqualTo(pair);
@@ -132,25 +153,27 @@ class InitTest {
   @Test
   void onlyServersOfDirectRoutingDropRefusals() {
     String options = PAIR + "--vip 192.0.2.10 --server 192.0.2.21 --port 80,443";
-    assertThat(interview(options, null).remainingSteps(folder))
+    assertThat(interview(options, null).remainingSteps(folder, false))
         .contains(
             "--drop-refusals 80,443", "ip saddr 192.0.2.10 ip dscp != 7 tcp sport { 80, 443 }");
-    assertThat(interview(options + " --method NAT", null).remainingSteps(folder))
+    assertThat(interview(options + " --method NAT", null).remainingSteps(folder, false))
         .doesNotContain("refusals");
   }
 
   @Test
   void fullNatComesWithAWarning() {
     String options = PAIR + "--vip 192.0.2.10 --server 192.0.2.21";
-    assertThat(interview(options + " --method FNAT", null).remainingSteps(folder))
+    assertThat(interview(options + " --method FNAT", null).remainingSteps(folder, false))
         .contains("limit all clients as one machine");
-    assertThat(interview(options, null).remainingSteps(folder)).doesNotContain("as one machine");
+    assertThat(interview(options, null).remainingSteps(folder, false))
+        .doesNotContain("as one machine");
   }
 
   @Test
   void eachFirewallOpensTheSyncPortForUdp() {
     assertThat(
-            interview(PAIR + "--vip 192.0.2.10 --server 192.0.2.21", null).remainingSteps(folder))
+            interview(PAIR + "--vip 192.0.2.10 --server 192.0.2.21", null)
+                .remainingSteps(folder, false))
         .contains(
             "ip saddr { 192.0.2.11, 192.0.2.12 } udp dport 8849 accept",
             "--add-port=8849/udp",

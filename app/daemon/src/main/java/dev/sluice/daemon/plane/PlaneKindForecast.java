@@ -46,7 +46,8 @@ public record PlaneKindForecast(PlaneKindDecision decision, @Nullable String fai
         failure);
   }
 
-  private static @Nullable String tryPrograms(RuntimeDir runtime, @Nullable LoadResult file) {
+  /** Loads the eBPF programs as a test, and returns why that has failed, or null if it has not. */
+  public static @Nullable String tryPrograms(RuntimeDir runtime, @Nullable LoadResult file) {
     Optional<String> unavailableReason = XdpPlaneFactory.unavailableReason();
     if (unavailableReason.isPresent()) {
       return unavailableReason.get();
