@@ -11,12 +11,6 @@ import sys
 
 HOST_NAME = "guest-4711"
 
-# The steps that need redispatch and connection_sync, which IPVS does not have.
-NEED_EBPF = [3, 9]
-
-# With IPVS, a request that is in progress may fail when the VIP moves, as it does in the steps 5 to 8.
-PASS_WITH_IPVS = [1, 2, 4]
-
 
 def check(what: str, holds: bool) -> bool:
     print("ok " if holds else "FAILED ", "demo:", what)
@@ -41,15 +35,11 @@ def main() -> int:
         check("it does not contain the host name", HOST_NAME not in demo.stdout),
         check(f"the data plane is {plane}", report["plane"] == plane),
         check("all steps ran", len(steps) == report["step_count"] and report["error"] is None),
+        check("all steps passed", len(passed) == len(steps) and report["passed"]),
+        check("the exit status is 0", demo.returncode == 0),
     ]
-    if plane == "xdp":
-        results.append(check("all steps passed", len(passed) == len(steps) and report["passed"]))
-        results.append(check("the exit status is 0", demo.returncode == 0))
-    else:
-        excused = [step["number"] for step in steps if step["cannot_pass"]]
-        results.append(check(f"it says that the steps {NEED_EBPF} cannot pass", excused == NEED_EBPF))
-        results.append(check(f"the steps {PASS_WITH_IPVS} passed", set(PASS_WITH_IPVS) <= set(passed)))
-        results.append(check("the exit status is 1", demo.returncode == 1 and not report["passed"]))
+    if plane == "ipvs":
+        results.append(check("it says what IPVS cannot do", "no redispatch" in steps[2]["summary"]))
     return 0 if all(results) else 1
 
 

@@ -123,7 +123,7 @@ public final class DemoLauncher {
         }
         output.error(e.getMessage());
       }
-      String logs = output.failedUnexpectedly() ? lab.processLogs(LOG_LINES) : "";
+      String logs = output.hasFailed() ? lab.processLogs(LOG_LINES) : "";
       if (!logs.isEmpty()) {
         output.heading("The last lines of each program's log");
         output.print(logs);

@@ -64,7 +64,7 @@ record DemoReport(
     // The summary of a passed step contains only the demo's own text and figures, so it needs no
     // redaction.
     json.put("summary", step.passed() ? step.summary() : systemInfo.redact(step.summary()));
-    json.put("cannot_pass", step.cannotPass());
+    json.put("cannot_pass", null); // A released field: every step can pass with both planes.
     return json;
   }
 }

@@ -48,31 +48,9 @@ final class DemoStepRunner {
   /** The requests of the current step; null until {@link #outcomes} has collected them. */
   private @Nullable List<HttpTrafficProbe.Sample> stepRequests;
 
-  /**
-   * The result of a step.
-   *
-   * @param cannotPass why the step cannot pass with this machine's data plane; null if it can
-   */
+  /** The result of a step. */
   record Step(
-      int number,
-      String title,
-      boolean passed,
-      int requests,
-      int failedRequests,
-      String summary,
-      @Nullable String cannotPass) {}
-
-  /** A feature of the eBPF data plane that IPVS lacks: docs/concepts/ipvs.md. */
-  enum EbpfFeature {
-    REDISPATCH("IPVS has no redispatch, so requests fail until the health check notices"),
-    CONNECTION_SYNC("IPVS has no connection_sync, so the directors do not share connections");
-
-    private final String reason;
-
-    EbpfFeature(String reason) {
-      this.reason = reason;
-    }
-  }
+      int number, String title, boolean passed, int requests, int failedRequests, String summary) {}
 
   DemoStepRunner(PrintStream out, boolean color) {
     this.out = out;
@@ -142,16 +120,6 @@ final class DemoStepRunner {
   boolean usesIpvs() {
     readPlane();
     return "ipvs".equals(plane);
-  }
-
-  /**
-   * Fails at once if the data plane is IPVS, with which a wait for connection sync could only time
-   * out.
-   */
-  void requireConnectionSync() {
-    if (usesIpvs()) {
-      throw new LabException("this step and the following steps need the eBPF data plane");
-    }
   }
 
   private void readPlane() {
@@ -231,11 +199,6 @@ final class DemoStepRunner {
    * @param action returns a summary of what happened, or throws a {@link LabException}
    */
   boolean step(Lab lab, String title, Supplier<String> action) {
-    return step(lab, title, null, action);
-  }
-
-  /** Runs a step that cannot pass without a feature of the eBPF data plane. */
-  boolean step(Lab lab, String title, @Nullable EbpfFeature needed, Supplier<String> action) {
     int number = steps.size() + 1;
     heading("%d. %s".formatted(number, title));
     stepRequests = null;
@@ -252,15 +215,9 @@ final class DemoStepRunner {
       summary = shorten(e.getMessage());
       failure(summary);
     }
-    boolean ipvs = usesIpvs();
-    String cannotPass = !passed && ipvs && needed != null ? needed.reason : null;
-    if (cannotPass != null) {
-      print("           This step cannot pass on this machine: " + cannotPass + ".");
-    }
+    readPlane();
     HttpTrafficProbe.Summary requests = HttpTrafficProbe.summary(outcomes());
-    steps.add(
-        new Step(
-            number, title, passed, requests.requests(), requests.failed(), summary, cannotPass));
+    steps.add(new Step(number, title, passed, requests.requests(), requests.failed(), summary));
     return passed;
   }
 
@@ -283,19 +240,12 @@ final class DemoStepRunner {
     print(
         "Of %d steps, %d passed, %d failed and %d did not run."
             .formatted(stepCount, passed, steps.size() - passed, stepCount - steps.size()));
-    for (Step step : steps) {
-      if (step.cannotPass() != null) {
-        print(
-            "Step %d cannot pass on this machine: %s.".formatted(step.number(), step.cannotPass()));
-      }
-    }
     return 1;
   }
 
-  /** Returns whether something has failed that the limits of IPVS do not explain. */
-  boolean failedUnexpectedly() {
-    return error != null
-        || steps.stream().anyMatch(step -> !step.passed() && step.cannotPass() == null);
+  /** Returns whether something has failed. */
+  boolean hasFailed() {
+    return error != null || steps.stream().anyMatch(step -> !step.passed());
   }
 
   /** Returns the report of all recorded steps. */

@@ -1,6 +1,5 @@
 package dev.sluice.lab;
 
-import dev.sluice.lab.DemoStepRunner.EbpfFeature;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -64,11 +63,7 @@ public final class KubernetesDemo {
 
   /** Runs all steps, and returns the exit status. */
   int run() {
-    if (!output.step(
-        lab,
-        "A Service of type LoadBalancer is created",
-        EbpfFeature.CONNECTION_SYNC,
-        this::create)) {
+    if (!output.step(lab, "A Service of type LoadBalancer is created", this::create)) {
       return output.summary();
     }
     HttpTrafficProbe probe =
@@ -96,7 +91,6 @@ public final class KubernetesDemo {
                 && (backup.isInSync() || output.usesIpvs())
                 && isConnected(master)
                 && isConnected(backup));
-    output.requireConnectionSync();
     long start = System.nanoTime();
     cluster.service("web", "web", "", ",'externalTrafficPolicy':'Local'");
     address = cluster.awaitAddress("web");

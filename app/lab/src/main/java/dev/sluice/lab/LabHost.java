@@ -112,7 +112,11 @@ public final class LabHost {
 
   /** Adds an address, such as {@code 172.29.88.224/24}, to a device. */
   public LabHost address(String device, String addressAndLength) {
-    ip("addr", "add", addressAndLength, "dev", device, "brd", "+");
+    if (addressAndLength.contains(":")) {
+      ip("addr", "add", addressAndLength, "dev", device, "nodad");
+    } else {
+      ip("addr", "add", addressAndLength, "dev", device, "brd", "+");
+    }
     return this;
   }
 

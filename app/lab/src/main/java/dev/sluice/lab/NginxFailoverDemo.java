@@ -1,6 +1,5 @@
 package dev.sluice.lab;
 
-import dev.sluice.lab.DemoStepRunner.EbpfFeature;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -117,11 +116,7 @@ final class NginxFailoverDemo {
     HttpTrafficProbe.Summary all = probe.summary(Long.MIN_VALUE);
     output.step(lab, "nginx is down on both: the VIP stays", this::bothDown);
     output.stopTraffic();
-    if (output.step(
-        lab,
-        "The second way: the directors are also the servers",
-        EbpfFeature.CONNECTION_SYNC,
-        this::bothServe)) {
+    if (output.step(lab, "The second way: the directors are also the servers", this::bothServe)) {
       new ActiveActiveProxyDemo(lab, output, network.client, director1, proxies.getFirst()).run();
     }
     int status = output.summary();
@@ -133,7 +128,7 @@ final class NginxFailoverDemo {
 
   private String election() {
     director2.awaitBackupOf("web", DemoNetwork.DIRECTOR1);
-    lab.await("director2 to be in sync", () -> director2.isInSync() || output.usesIpvs());
+    lab.await("director2 to be in sync", director2::isInSync);
     return "director1 is MASTER, director2 is BACKUP";
   }
 
@@ -205,7 +200,6 @@ final class NginxFailoverDemo {
     directors.forEach(LabDirector::start);
     director1.awaitMaster("web", VIP);
     director2.awaitBackupOf("web", DemoNetwork.DIRECTOR1);
-    output.requireConnectionSync();
     director1.awaitSuccessor();
     return "director1 is MASTER, and forwards to both nginx";
   }

@@ -2,7 +2,6 @@ package dev.sluice.lab;
 
 import static dev.sluice.lab.EcmpTestNetwork.VIP;
 
-import dev.sluice.lab.DemoStepRunner.EbpfFeature;
 import dev.sluice.lab.TwoSiteNetwork.SiteNetwork;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -74,8 +73,7 @@ final class SitesDemo {
 
   /** Runs all steps, and returns the exit status. */
   int run() {
-    if (!output.step(
-        lab, "Four directors announce the address", EbpfFeature.CONNECTION_SYNC, this::begin)) {
+    if (!output.step(lab, "Four directors announce the address", this::begin)) {
       return output.summary();
     }
     HttpTrafficProbe probe =
@@ -109,7 +107,6 @@ final class SitesDemo {
     Duration _ =
         output.awaitShowingTraffic(
             "the routers to use all directors", sites::allDirectorsGetClients);
-    output.requireConnectionSync();
     awaitInSync();
     output.note("sluice status on n1:");
     output.print("");

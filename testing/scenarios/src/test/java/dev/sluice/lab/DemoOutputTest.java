@@ -88,7 +88,7 @@ class DemoOutputTest {
     write(root, "proc/loadavg", "6.09 6.49 8.22 7/412 3828");
     String error =
         "/home/alice/sluice ended: lb7.corp.example (lb7) at 10.9.8.6:80, [2001:db8::7], 52:54:00:ab:cd:ef";
-    var step = new DemoStepRunner.Step(1, "Election", false, 10, 3, error, null);
+    var step = new DemoStepRunner.Step(1, "Election", false, 10, 3, error);
     String json =
         new DemoReport("sites", false, "ipvs", error, 7, List.of(step), error)
             .toJson("1.0", new DemoSystemInfo(root, List.of("10.9.8.7")));
