@@ -92,13 +92,8 @@ class MigrationWithFirewallTest {
     LabDirector second = pair.lb2.sluice;
     pair.lb2.install();
     assertThat(second.runCommand("doctor", "-f", second.configurationFile().toString()).out())
-        .contains(
-            "ipvs is chosen, because",
-            "'allow " + OFFICE + "'",
-            "'match destination " + VIP + "/32 protocol tcp port " + MARKED + "'",
-            "'lb_kind FNAT'",
-            "'timeout_tcp 7200', 'expire_quiescent_template 1'")
-        .doesNotContain("ipvsadm -D");
+        .contains("ipvs is chosen, because", "eBPF is no alternative")
+        .doesNotContain("ipvsadm -D", "to eBPF", "lvs_plane xdp");
     pair.lb2.stopKeepalived();
     second.reload();
     assertThat(pair.lb2.awaitPlane("ipvs").get("reason").text()).contains("a mark of the firewall");

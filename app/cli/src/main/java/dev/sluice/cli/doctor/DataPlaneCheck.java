@@ -72,15 +72,23 @@ public record DataPlaneCheck(
       return of(next, null);
     }
     DoctorFinding chosen = of(next, PlaneKindDecision.ipvsUnavailableReason().orElse(null)).finding;
-    return new DataPlaneCheck(true, chosen, refusalBesideIpvs(runtime, file), List.of());
+    boolean untried = next.decision().keepsNetfilter();
+    return new DataPlaneCheck(
+        true,
+        chosen,
+        untried ? refusalBesideIpvs(runtime, file) : refusal(next.failure()),
+        List.of());
   }
 
   /** With {@code auto}, returns why a director with IPVS could not change to eBPF. */
   private static @Nullable DoctorFinding refusalBesideIpvs(
       RuntimeDir runtime, @Nullable LoadResult file) {
     boolean auto = file == null || file.configuration().global().lvs().lvsPlane() == PlaneWish.AUTO;
-    String failure = auto ? PlaneKindForecast.tryPrograms(runtime, file) : null;
-    return failure == null ? null : DoctorFinding.warn("bpf", failure, "stay with IPVS");
+    return refusal(auto ? PlaneKindForecast.tryPrograms(runtime, file) : null);
+  }
+
+  private static @Nullable DoctorFinding refusal(@Nullable String failure) {
+    return failure == null ? null : DoctorFinding.ok("bpf", "eBPF is no alternative: " + failure);
   }
 
   /** Returns whether IPVS is the plane, and eBPF is known to be no alternative. */

@@ -45,6 +45,8 @@ public final class HostDoctor {
     Optional.ofNullable(plane.finding()).ifPresent(doctor.findings::add);
     if (bpf) {
       doctor.checkBpf(plane.programs());
+    } else if (ipvs) {
+      Optional.ofNullable(plane.programs()).ifPresent(doctor.findings::add);
     }
     doctor.checkCapabilities(bpf);
     doctor.checkEnvironment();

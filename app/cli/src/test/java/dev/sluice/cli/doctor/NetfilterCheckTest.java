@@ -8,6 +8,7 @@ import dev.sluice.cli.doctor.HostFacts.KeepalivedProcess;
 import dev.sluice.config.model.service.LvsSetting;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 class NetfilterCheckTest {
@@ -60,10 +61,20 @@ class NetfilterCheckTest {
   @Test
   void withIpvsTheLinesForEbpfAreNoComplaint() {
     host.firewall = ONLY_THE_OFFICE;
+    host.ipvsSettings = List.of(new LvsSetting("timeout_tcp", 7200));
+    host.file(SERVICE + "virtual_server fwmark 7 {\n real_server 192.0.2.21 {\n }\n}\n");
     host.plane = new DataPlaneCheck(true, null, null, List.of());
-    assertThat(host.complaints()).isEmpty();
-    assertThat(host.examined())
-        .anyMatch(
-            f -> f.subject().equals("to eBPF") && f.fact().contains("'allow 203.0.113.0/24'"));
+    assertThat(host.complaints()).noneMatch(c -> c.contains("firewall"));
+    assertThat(stepsToEbpf()).contains("'allow 203.0.113.0/24'", "match", "'timeout_tcp 7200'");
+
+    host.plane = new DataPlaneCheck(true, null, DoctorFinding.ok("bpf", "refused"), List.of());
+    assertThat(stepsToEbpf()).isEmpty();
+  }
+
+  private String stepsToEbpf() {
+    return host.examined().stream()
+        .filter(finding -> finding.subject().equals("to eBPF"))
+        .map(DoctorFinding::fact)
+        .collect(Collectors.joining("\n"));
   }
 }
