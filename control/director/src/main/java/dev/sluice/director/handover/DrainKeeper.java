@@ -44,8 +44,7 @@ final class DrainKeeper {
     // repeating for a machine that is about to be shut down, but not for any new instance.
     if (drain.state().directorSince() == null
         || context.instances().all().stream().allMatch(i -> i.standbySince() != null)
-        || (context.reportingPeers().isEmpty()
-            && (context.peers().isSyncRunning() || !isMachine))) {
+        || (context.reportingPeers().isEmpty() && (context.peers().decidesMoves() || !isMachine))) {
       nextAttemptAt = ClockReading.NEVER;
       return null;
     }

@@ -123,7 +123,7 @@ public final class FloatingIpHandoverRules {
   private boolean shouldStepDown(VrrpFailoverGroup group) {
     return floatingAddresses(group).shouldStepDown()
         && !group.hasAddressOwner()
-        && (!context.peers().isSyncRunning() || hasSuitableSuccessor(group));
+        && (!context.peers().decidesMoves() || hasSuitableSuccessor(group));
   }
 
   /**

@@ -109,7 +109,7 @@ final class StepDownPolicy {
 
   private boolean needsBlindResign() {
     return serviceLoss.isDue()
-        && !context.peers().isSyncRunning()
+        && !context.peers().decidesMoves()
         && masterGroups().anyMatch(this::failsAllClients);
   }
 
