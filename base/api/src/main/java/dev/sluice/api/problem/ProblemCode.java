@@ -244,7 +244,7 @@ public enum ProblemCode {
   IPVS_SYNC_FAILED(
       WARNING,
       "lvs_sync_daemon does not send or receive connections, or they do not get between the kernel's IPVS and connection sync.",
-      "correct the interface and addresses of lvs_sync_daemon, and reload"),
+      "correct the interface and addresses of lvs_sync_daemon, and reload; without it, accept packets on lo and load nf_tables"),
   IPVS_SYNC_REJECTED(
       WARNING,
       "lvs_sync_daemon rejects connections from a machine that VRRP does not know.",

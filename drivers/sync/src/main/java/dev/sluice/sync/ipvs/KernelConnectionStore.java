@@ -4,7 +4,6 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
-import dev.sluice.lvs.connection.KernelConnection;
 import dev.sluice.lvs.connection.KernelConnectionTable;
 import dev.sluice.lvs.connection.SyncedConnection;
 import java.nio.ByteBuffer;
@@ -42,12 +41,13 @@ public final class KernelConnectionStore implements ConnectionStore {
   private static final long LOG_RETENTION_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final int MAX_LOGGED = 1 << 17;
   private static final int PAGE_CONNECTIONS = 4_096;
-  private static final int MAX_LISTINGS = 4;
   private static final long LISTING_CURSOR = 1L << 62;
   private static final long NANOS_PER_HUNDREDTH = 10_000_000;
 
   /** The changes that a scan has found, with idle times that count back from {@code nanos}. */
   private record Batch(long position, long scan, long nanos, List<SyncedConnection> connections) {}
+
+  private record OpenListing(KernelTableListing listing, long readNanos) {}
 
   private record HandoverScan(long nanos, CompletableFuture<List<SyncedConnection>> result) {}
 
@@ -68,7 +68,7 @@ public final class KernelConnectionStore implements ConnectionStore {
 
   private final List<byte[]> messages = new ArrayList<>();
   private final Deque<Batch> log = new ArrayDeque<>();
-  private final SequencedMap<Long, KernelTableListing> listings = new LinkedHashMap<>();
+  private final SequencedMap<Long, OpenListing> listings = new LinkedHashMap<>();
   private Set<VirtualServer.Key> excluded = Set.of();
   private @Nullable HandoverScan handoverScan;
   private long lastPosition;
@@ -188,17 +188,20 @@ public final class KernelConnectionStore implements ConnectionStore {
     return kernel.services().services().stream().allMatch(s -> excluded.contains(s.key()));
   }
 
-  /** Lists what the peers lack of the entries that the messages until then may not have had. */
+  /**
+   * Lists what the peers lack of the entries that the messages until then may not have had. The
+   * table is read twice, because older kernels skip an entry for each one that expires meanwhile.
+   */
   private List<SyncedConnection> listRecent(long sinceNanos) {
     var converter = new KernelEntryConverter(listServices.current());
-    try (Stream<KernelConnection> all = kernel.list()) {
-      return all.map(converter::convertInAnyState)
-          .filter(Objects::nonNull)
-          .filter(c -> c.idle() <= hundredthsSince(sinceNanos) + RECENT_SECONDS * 100)
-          .filter(this::markShared)
-          .limit(MAX_LOGGED)
-          .toList();
-    }
+    return Stream.of(1, 2)
+        .flatMap(_ -> kernel.list())
+        .map(converter::convertInAnyState)
+        .filter(Objects::nonNull)
+        .filter(c -> c.idle() <= hundredthsSince(sinceNanos) + RECENT_SECONDS * 100)
+        .filter(this::markShared)
+        .limit(MAX_LOGGED)
+        .toList();
   }
 
   private int hundredthsSince(long nanos) {
@@ -227,6 +230,10 @@ public final class KernelConnectionStore implements ConnectionStore {
       Batch oldest = log.removeFirst();
       logged -= oldest.connections.size();
       loggedAfter = Math.max(loggedAfter, oldest.scan);
+    }
+    while (!listings.isEmpty()
+        && now - listings.firstEntry().getValue().readNanos > LOG_RETENTION_NANOS) {
+      listings.pollFirstEntry().getValue().listing.close(); // Its peer has gone.
     }
     if (lostMessages) {
       lostMessages = false;
@@ -258,24 +265,23 @@ public final class KernelConnectionStore implements ConnectionStore {
 
   /** Continues a listing, or begins one if the cursor names none that is still open. */
   private Page readListing(long cursor) {
-    KernelTableListing open = listings.remove(cursor);
+    OpenListing open = listings.remove(cursor);
     if (open == null && servesNothing()) {
       return new Page(List.of(), -1);
     }
-    KernelTableListing listing = open == null ? new KernelTableListing(kernel, clock) : open;
+    KernelTableListing listing =
+        open == null ? new KernelTableListing(kernel, clock) : open.listing;
     long next = -1;
     try {
       var page = listing.nextPage(new KernelEntryConverter(readServices.current()));
       if (listing.hasNextPage()) {
         next = ++lastListing;
-        listings.put(next, listing);
+        listings.put(next, new OpenListing(listing, clock.getAsLong()));
       }
       return new Page(page, next);
     } finally {
       if (next < 0) {
         listing.close();
-      } else if (listings.size() > MAX_LISTINGS) {
-        listings.pollFirstEntry().getValue().close(); // Its peer has probably gone.
       }
     }
   }
@@ -307,6 +313,10 @@ public final class KernelConnectionStore implements ConnectionStore {
 
   private SyncedConnection withExtraTime(SyncedConnection connection) {
     ConnectionState state = connection.state();
+    if (state.isTemplate()) {
+      // The kernel would renew the template with the time that it has left now.
+      return connection.agedBy(-connection.idle());
+    }
     // The handshake may have been completed, here or there, and the connection may then stay idle.
     int seconds =
         state.isHandshake()

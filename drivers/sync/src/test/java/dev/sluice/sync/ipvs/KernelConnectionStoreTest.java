@@ -114,6 +114,16 @@ class KernelConnectionStoreTest {
   }
 
   @Test
+  void manyPeersCanTakeTurnsWithTheirFullCopies() {
+    IntStream.rangeClosed(1, 3_000)
+        .forEach(port -> kernel.entries.add(entry(port, 80, "ESTABLISHED", IDLE)));
+    List<Long> cursors = Stream.generate(() -> store.readChanges(0, 0).next()).limit(8).toList();
+    assertThat(cursors)
+        .allSatisfy(
+            cursor -> assertThat(store.readChanges(0, cursor).connections()).hasSize(1_000));
+  }
+
+  @Test
   void anotherProgramsServiceIsNotRelayed() {
     kernel.entries.add(entry(1, 443, "ESTABLISHED", FRESH));
     assertThat(portsAfter(0)).isEmpty();
@@ -146,7 +156,7 @@ class KernelConnectionStoreTest {
     long before = store.scan();
     kernel.entries.add(entry(1, 80, "ESTABLISHED", IDLE));
     kernel.entries.add(entry(2, 80, "ESTABLISHED", FRESH));
-    kernel.entries.add(entry(3, 80, "SYN_RECV", 60));
+    kernel.omittedOnce.add(entry(3, 80, "SYN_RECV", 60));
     long first = store.scanForHandover(Set.of());
     assertThat(portsAfter(before)).containsExactly(2, 3);
     long _ = store.scanForHandover(Set.of());

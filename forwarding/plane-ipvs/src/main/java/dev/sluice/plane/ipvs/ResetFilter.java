@@ -9,6 +9,8 @@ import dev.sluice.linux.nftables.NftTable.Hook;
 import dev.sluice.linux.nftables.NftTable.KeyType;
 import dev.sluice.lvs.ServiceTable;
 import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Duration;
@@ -30,7 +32,8 @@ import java.util.Map;
  *
  * <p>The table drops these resets and not the segments, because a server on this host must still
  * get its own. A reset does not show a firewall mark, so for such a service the segments are
- * dropped instead. All keys expire, so the table has no effect soon after the daemon has died.
+ * dropped instead, unless this host is one of its servers. All keys expire, so the table has no
+ * effect soon after the daemon has died.
  */
 final class ResetFilter {
   static final String TABLE = "sluice_resets";
@@ -80,7 +83,7 @@ final class ResetFilter {
     boolean anyPort = key.port() == FTP_PORT && service.persistence().timeoutSeconds() > 0;
     if (key.mark() == 0) {
       add(Hook.OUTPUT, key.address(), anyPort ? 0 : key.port());
-    } else {
+    } else if (service.reals().stream().noneMatch(real -> isLocal(real.key().address()))) {
       var mark = ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.nativeOrder());
       add(new Lookup(Hook.INPUT, KeyType.MARK), mark.putInt((int) key.mark()).array());
     }
@@ -88,6 +91,14 @@ final class ResetFilter {
       if (real.method() == ForwardingMethod.NAT) {
         add(Hook.FORWARD, real.key().address(), anyPort ? 0 : real.key().port());
       }
+    }
+  }
+
+  private static boolean isLocal(InetAddress address) {
+    try {
+      return NetworkInterface.getByInetAddress(address) != null;
+    } catch (SocketException _) {
+      return false;
     }
   }
 

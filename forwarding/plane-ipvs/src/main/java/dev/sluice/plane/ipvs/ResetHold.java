@@ -6,19 +6,33 @@ import dev.sluice.linux.UnsupportedKernelException;
 import dev.sluice.linux.nftables.NftablesClient;
 import dev.sluice.lvs.ServiceTable;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the {@link ResetFilter} in the kernel while another director's connections are awaited. It
- * has its own lock, so that VRRP's thread waits for no change of the services.
+ * Keeps the {@link ResetFilter} in the kernel while another director's connections are awaited. A
+ * thread of its own makes the changes, because they wait while another program loads a firewall.
  */
 final class ResetHold implements AutoCloseable {
+  /** How long VRRP's thread and the core thread wait for the filter. */
+  private static final Duration WAIT = Duration.ofMillis(100);
+
   /** The filter is renewed once a second, and must outlast a late renewal. */
   private static final Duration MIN_LIFETIME = Duration.ofSeconds(2);
 
+  private final ExecutorService writer =
+      Executors.newSingleThreadExecutor(
+          Thread.ofPlatform().name("sluice-resets").daemon().factory());
+  private final AtomicReference<@Nullable CompletableFuture<Boolean>> queued =
+      new AtomicReference<>();
   private @Nullable NftablesClient nftables;
-  private @Nullable Duration lifetime;
-  private ServiceTable services = ServiceTable.empty();
+  private volatile @Nullable Duration lifetime;
+  private volatile ServiceTable services = ServiceTable.empty();
   private volatile boolean held;
   private volatile @Nullable Diagnosis fault;
 
@@ -28,23 +42,23 @@ final class ResetHold implements AutoCloseable {
    *
    * @param syncWait null if no connections are ever awaited
    */
-  synchronized void configure(@Nullable Duration syncWait) {
+  void configure(@Nullable Duration syncWait) {
     boolean changed = (syncWait == null) != (lifetime == null);
     lifetime = syncWait == null || syncWait.compareTo(MIN_LIFETIME) > 0 ? syncWait : MIN_LIFETIME;
     if (changed) {
-      write();
+      requestWrite(WAIT);
     }
   }
 
-  synchronized void setServices(ServiceTable next) {
+  void setServices(ServiceTable next) {
     services = next;
   }
 
-  synchronized void set(boolean next) {
+  void set(boolean next) {
     if (next != held) {
       held = next;
       if (lifetime != null) {
-        write();
+        requestWrite(next ? WAIT : Duration.ZERO);
       }
     }
   }
@@ -54,9 +68,9 @@ final class ResetHold implements AutoCloseable {
   }
 
   /** Renews the filter, or repeats a change that has failed. Call this once a second. */
-  synchronized void tick() {
+  void tick() {
     if (lifetime != null && (held || fault != null)) {
-      write();
+      requestWrite(Duration.ZERO);
     }
   }
 
@@ -65,13 +79,31 @@ final class ResetHold implements AutoCloseable {
     return fault;
   }
 
-  private void write() {
+  private void requestWrite(Duration wait) {
+    var written = new CompletableFuture<Boolean>();
+    CompletableFuture<Boolean> earlier = queued.compareAndExchange(null, written);
+    if (earlier == null && !writer.isShutdown()) {
+      writer.execute(() -> {
+        queued.set(null);
+        write(lifetime);
+        written.complete(true);
+      });
+    }
+    if (wait.isPositive()) {
+      boolean _ =
+          (earlier == null ? written : earlier)
+              .completeOnTimeout(false, wait.toMillis(), TimeUnit.MILLISECONDS)
+              .join();
+    }
+  }
+
+  private void write(@Nullable Duration keyLifetime) {
     try {
       if (nftables == null) {
         nftables = NftablesClient.open();
       }
-      if (held && lifetime != null) {
-        nftables.replace(ResetFilter.of(services, lifetime));
+      if (held && keyLifetime != null) {
+        nftables.replace(ResetFilter.of(services, keyLifetime));
       } else {
         nftables.delete(ResetFilter.TABLE);
       }
@@ -79,7 +111,7 @@ final class ResetHold implements AutoCloseable {
     } catch (SyscallException | UnsupportedKernelException e) {
       String cause = e instanceof SyscallException ? e.getMessage() : "it has no nf_tables";
       fault =
-          lifetime == null
+          keyLifetime == null
               ? null
               : new Diagnosis(
                   "a planned move of a VIP may reset the youngest connections, because the kernel"
@@ -90,11 +122,11 @@ final class ResetHold implements AutoCloseable {
   }
 
   @Override
-  public synchronized void close() {
-    configure(null);
-    if (nftables != null) {
-      nftables.close();
-      nftables = null;
+  public void close() {
+    if (!writer.isShutdown()) {
+      configure(null);
+      writer.execute(() -> Optional.ofNullable(nftables).ifPresent(NftablesClient::close));
+      writer.shutdown();
     }
   }
 }

@@ -124,7 +124,7 @@ final class SyncRelay implements KernelConnectionTable, AutoCloseable {
     if (!running.stream().allMatch(SyncRelay::isOurs)) {
       return new Diagnosis(
           NOT_SHARED + "the kernel runs a sync daemon that the file does not have",
-          "add it as lvs_sync_daemon, or end it with 'ipvsadm --stop-daemon'");
+          "add it as lvs_sync_daemon, or run 'ipvsadm --stop-daemon master' and 'ipvsadm --stop-daemon backup'");
     }
     LoopbackSyncSocket open = socket == null ? new LoopbackSyncSocket() : socket;
     boolean changed = socket == null;

@@ -2,6 +2,7 @@ package dev.sluice.plane.ipvs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.lab.ExternalCommand;
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.LabHost;
 import dev.sluice.lab.VirtualSwitch;
@@ -31,6 +32,7 @@ class ResetHoldNetnsTest {
   void onlyTheServicesResetsAreHeldBackAndOnlyForAWhile() throws Exception {
     Assumptions.assumeTrue(
         "root".equals(System.getProperty("user.name")), "needs root: ./dev test");
+    Assumptions.assumeTrue(ExternalCommand.find("nft").isPresent(), "needs nft");
     try (Lab lab = Lab.open();
         var hold = new ResetHold()) {
       VirtualSwitch lan = lab.segment("lan");
@@ -51,7 +53,7 @@ class ResetHoldNetnsTest {
             return hold;
           });
       hold.set(true);
-      assertThat(hold.fault()).isNull();
+      lab.await("the filter", () -> director.exec("nft", "list", "tables").contains("sluice"));
       lab.await("another port's reset", () -> isReset(client, 0, "192.0.2.1", 81));
       lab.await("another port's reset", () -> isReset(client, 0, "2001:db8::1", 81));
       lab.await("a reset to another port", () -> isReset(server, 0, "192.0.2.2", 9));
@@ -65,6 +67,7 @@ class ResetHoldNetnsTest {
 
       hold.configure(Duration.ofSeconds(1));
       hold.set(true);
+      lab.await("the filter", () -> director.exec("nft", "list", "tables").contains("sluice"));
       lab.await("the filter to expire", () -> isReset(client, 0, "192.0.2.1", 80));
       assertThat(hold.fault()).isNull();
     }

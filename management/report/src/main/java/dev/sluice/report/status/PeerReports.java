@@ -195,7 +195,8 @@ public final class PeerReports {
         ": a takeover "
             + (state == SyncRecordState.NOT_SENT ? "in either direction" : "from it")
             + (state == SyncRecordState.LOSSY ? " would break some of the" : " would break the")
-            + " connections of the last 0.1 s, or of about a second if only the daemon dies";
+            + " connections of the last 0.1 s, or of about a second if only the daemon dies"
+            + (state == SyncRecordState.NOT_SENT ? ", or of 3 s from IPVS" : "");
     return List.of(
         ProblemCode.SYNC_RECORDS_MISSING.of(
             Subject.peer(p.address(), p.name()), PREFIX + why.fact() + cost, why.remedy()));
