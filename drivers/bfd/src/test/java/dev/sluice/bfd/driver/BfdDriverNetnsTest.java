@@ -175,6 +175,8 @@ class BfdDriverNetnsTest {
       b.apply(to(A, 50, 8));
       a.apply(to(B, 50, PATIENT)).await(BfdState.UP);
       a.await("fast", s -> s.detection().equals(Duration.ofMillis(400)));
+      // A busy host may deliver b's first packet, which says Down, after its second.
+      List<BfdEvent> ofTheStart = List.copyOf(a.events);
       for (int i = 0; i < 3; i++) {
         CompletableFuture<Void> stalled = new CompletableFuture<>();
         a.driver.requestSnapshot(_ -> {
@@ -189,7 +191,7 @@ class BfdDriverNetnsTest {
             "heard since",
             s -> s.sinceLastPacket() != null && s.sinceLastPacket().toMillis() < 100);
       }
-      assertThat(a.events).hasOnlyElementsOfType(BfdEvent.Up.class).hasSize(1);
+      assertThat(a.events).containsExactlyElementsOf(ofTheStart);
     }
   }
 
