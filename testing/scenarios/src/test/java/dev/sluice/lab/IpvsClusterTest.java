@@ -81,7 +81,12 @@ class IpvsClusterTest {
     LabThreads arrivals = startArrivals(pair, List.of(VIP));
     install(launcher, Requirements.launcher());
     pair.b.process().terminate(Lab.AWAIT_TIMEOUT);
-    pair.b.start().process().awaitLog("8849", Lab.AWAIT_TIMEOUT);
+    pair.b.start();
+    lab.await(
+        "a warning that names the closed port",
+        () ->
+            pair.b.query("status").get("problems").items().stream()
+                .anyMatch(problem -> problem.get("remedy").text().contains("port 8849")));
     pair.b.awaitTable();
     pair.b.awaitRealEverywhere("192.0.2.21", "up");
     assertAllLive(pair, "the backup's upgrade");
