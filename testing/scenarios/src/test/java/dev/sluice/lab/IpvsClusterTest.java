@@ -335,10 +335,12 @@ class IpvsClusterTest {
   private LabThreads startArrivals(DirectorPair pair, List<String> vips) {
     LabThreads arrivals = pair.client.threads("arrivals");
     arrive = pair.client.run("nft", "add", "table", "inet", "probe").status() == 0;
+    // An emulated processor cannot keep up with several clients at the faster pace.
+    long pauseNanos = vips.size() > 1 ? 400_000_000 : 50_000_000;
     for (String vip : arrive ? vips : List.<String>of()) {
       arrivals.start(() -> {
         while (!Thread.currentThread().isInterrupted()) {
-          results.add(converse(pair.client, vip));
+          results.add(converse(pair.client, vip, pauseNanos));
         }
       });
     }
@@ -350,11 +352,12 @@ class IpvsClusterTest {
     arrive = false;
   }
 
-  private static String converse(LabHost client, String vip) throws InterruptedException {
+  private static String converse(LabHost client, String vip, long pauseNanos)
+      throws InterruptedException {
     try (var call = NamedServer.Call.open(client, vip)) {
       String server = call.ask();
       for (int i = 0; i < 4; i++) {
-        LabThreads.pauseUntil(System.nanoTime() + 50_000_000);
+        LabThreads.pauseUntil(System.nanoTime() + pauseNanos);
         String answer = call.ask();
         if (!answer.equals(server) || !answer.matches("(web|nat|lb)[12]")) {
           return "%s from port %d: %s, then %s"
