@@ -35,7 +35,7 @@ public final class KernelConnectionStore implements ConnectionStore {
   /** The kernel holds a message back for up to 3 s, and its listing has whole seconds. */
   private static final int RECENT_SECONDS = 5;
 
-  /** An inserted entry must outlast the original, whose latest packets may not be reported. */
+  /** A copy must expire later than the original, whose latest packets may not be reported. */
   private static final int EXTRA_SECONDS = KernelConnectionTable.REFRESH_SECONDS + RECENT_SECONDS;
 
   private static final long LOG_RETENTION_NANOS = TimeUnit.SECONDS.toNanos(30);

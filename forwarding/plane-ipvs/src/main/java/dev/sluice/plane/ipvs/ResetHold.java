@@ -22,7 +22,7 @@ final class ResetHold implements AutoCloseable {
   /** How long VRRP's thread and the core thread wait for the filter. */
   private static final Duration WAIT = Duration.ofMillis(100);
 
-  /** The filter is renewed once a second, and must outlast a late renewal. */
+  /** The filter is renewed once a second, and must not expire if a renewal is late. */
   private static final Duration MIN_LIFETIME = Duration.ofSeconds(2);
 
   private final ExecutorService writer =
@@ -37,8 +37,8 @@ final class ResetHold implements AutoCloseable {
   private volatile @Nullable Diagnosis fault;
 
   /**
-   * Sets how long the filter outlasts the daemon. The first call also removes the filter of a
-   * killed daemon, and has the kernel load its modules before a takeover would wait for them.
+   * Sets the timeout of the filter's entries. The first call also removes the filter of a killed
+   * daemon, and has the kernel load its modules before a takeover would wait for them.
    *
    * @param syncWait null if no connections are ever awaited
    */
