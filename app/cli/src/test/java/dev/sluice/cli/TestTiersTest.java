@@ -119,9 +119,10 @@ class TestTiersTest extends SmallCheckout {
     assertThat(failed.out().contains("stage compilers"))
         .isEqualTo(!failed.err().contains("stage compilers: skipped"));
 
+    // Two stages run at once, so each line must be a write of its own, as it is in a daemon.
     program(
         "bin/mvn",
-        "#!/bin/sh\nawk 'BEGIN { while (i++ < 1000) print \"daemon\" }' >>${SLUICE_TALLY:-/dev/null}\n");
+        "#!/bin/sh\nfor i in $(seq 1000); do echo daemon; done >>${SLUICE_TALLY:-/dev/null}\n");
     assertThat(dev("test").out()).contains(" 4000 daemon starts, 0 program loads the limit of ");
     assertThat(dev("test", "rest").out()).containsPattern(" the limit of \\d+ daemon starts: ");
   }
