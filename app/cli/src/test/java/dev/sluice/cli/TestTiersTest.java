@@ -122,7 +122,7 @@ class TestTiersTest extends SmallCheckout {
     // Two stages run at once, so each line must be a write of its own, as it is in a daemon.
     program(
         "bin/mvn",
-        "#!/bin/sh\nfor i in $(seq 1000); do echo daemon; done >>${SLUICE_TALLY:-/dev/null}\n");
+        "#!/bin/sh\nawk 'BEGIN { while (i++ < 1000) { print \"daemon\"; fflush() } }' >>${SLUICE_TALLY:-/dev/null}\n");
     assertThat(dev("test").out()).contains(" 4000 daemon starts, 0 program loads the limit of ");
     assertThat(dev("test", "rest").out()).containsPattern(" the limit of \\d+ daemon starts: ");
   }
