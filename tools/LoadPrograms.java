@@ -1,5 +1,6 @@
-import dev.sluice.linux.KernelVersion;
 import dev.sluice.linux.SyscallException;
+import java.util.Map;
+import dev.sluice.plane.xdp.layout.BpfTableFactory;
 import dev.sluice.linux.bpf.BpfException;
 import dev.sluice.linux.bpf.BpfProgram.ProgramInfo;
 import dev.sluice.plane.xdp.maps.BpfObjectVariant;
@@ -27,14 +28,14 @@ final class LoadPrograms {
   private static final int REFUSED = 1;
   private static final int CANNOT_TELL = 3;
 
-  /** These need functions of conntrack, which a kernel may lack. */
-  private static final Set<Part> CONNTRACK = EnumSet.of(Part.TRACKED_XDP, Part.TRACKED_TC);
+  /** These call functions that a kernel may lack, and the daemon forwards without them. */
+  private static final EnumSet<Part> OPTIONAL =
+      EnumSet.of(Part.TRACKED_XDP, Part.TRACKED_TC, Part.PROXY_XDP, Part.PROXY_TC, Part.REPLAY_XDP);
+
+  private static final List<String> MISSING_FUNCTION =
+      List.of("invalid func unknown#", "unknown func ", "(func ksym)");
 
   public static void main(String[] arguments) throws IOException {
-    if (!KernelVersion.current().atLeast(6, 1)) {
-      System.out.println("  some of the BPF programs need Linux 6.1 or later");
-      System.exit(CANNOT_TELL);
-    }
     CpuArchitecture machine = CpuArchitecture.of(arguments[0].replace("x86_64", "amd64"));
     int status = 0;
     for (boolean singleValues : List.of(true, false)) {
@@ -46,6 +47,10 @@ final class LoadPrograms {
                   singleValues ? "" : " with SMALL_VALUES",
                   System.getProperty("os.version"));
       try {
+        if (singleValues && !BpfTableFactory.canUseSingleValues(Map.of())) {
+          System.out.println("  " + subject + ": left out, because map values are limited to 4 MB");
+          continue;
+        }
         System.out.println("ok  " + subject + ": " + load(machine, singleValues));
       } catch (BpfException | SyscallException e) {
         if (!(e instanceof BpfException load && load.log().contains("PROG LOAD LOG"))) {
@@ -65,16 +70,19 @@ final class LoadPrograms {
     var variant = new BpfObjectVariant(machine, singleValues, false);
     try (PlaneMaps maps =
         PlaneMaps.load(PlaneMaps.sizes(options), variant, Set.of(Part.CLOCK), false)) {
-      maps.programs().ensureLoaded(EnumSet.complementOf(EnumSet.copyOf(CONNTRACK)));
-      String omitted = "";
-      try {
-        maps.programs().ensureLoaded(CONNTRACK);
-      } catch (BpfException e) {
-        if (!e.log().contains("(func ksym)")) {
-          throw e;
+      maps.programs().ensureLoaded(EnumSet.complementOf(OPTIONAL));
+      Set<Part> lacking = EnumSet.noneOf(Part.class);
+      for (Part part : OPTIONAL) {
+        try {
+          maps.programs().ensureLoaded(EnumSet.of(part));
+        } catch (BpfException e) {
+          if (MISSING_FUNCTION.stream().noneMatch(e.log()::contains)) {
+            throw e;
+          }
+          lacking.add(part);
         }
-        omitted = "; conntrack's programs were left out, because the kernel lacks its functions";
       }
+      String omitted = lacking.isEmpty() ? "" : "; the kernel lacks the functions for " + lacking;
       List<ProgramInfo> programs = maps.programs().infos();
       ProgramInfo largest =
           programs.stream()

@@ -204,7 +204,7 @@ public enum ProblemCode {
   SYNC_LAGGING(
       WARNING,
       "Connection sync is more than 3 s behind, so a failover would break the newest connections. Planned moves and preemption are held back.",
-      "check the CPU load of both directors, and the bandwidth and packet loss between them"),
+      "check the CPU load of both directors, and the bandwidth and packet loss between them; if a director reports ipvs_sync_failed, fix that first"),
   SYNC_NO_ROOM(
       WARNING,
       "A director has had no room for live connections of its peer, so a failover would break them. Planned moves and preemption are held back until a full copy succeeds, unless the message says that connections were evicted.",
@@ -292,7 +292,7 @@ public enum ProblemCode {
   SYN_PROXY_REFUSED(
       WARNING,
       "The kernel refuses the eBPF programs of the SYN proxy. The services still work, but their servers receive every SYN.",
-      "use Linux 6.0 or later, or remove syn_proxy"),
+      "use Linux 6.0 or later, or RHEL 9.6 or later, or remove syn_proxy"),
   SCRIPT_NOT_RUN(
       WARNING, "A script of the configuration cannot be run.", "fix its path, mode or user"),
   SOURCE_FAILED(

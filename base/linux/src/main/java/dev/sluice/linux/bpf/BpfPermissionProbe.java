@@ -51,7 +51,7 @@ public final class BpfPermissionProbe {
    * Loads a program and closes it again. Returns a negative errno if the kernel rejects the
    * program.
    */
-  private static int load(long[] instructions) {
+  static int load(long[] instructions) {
     BpfSyscall.Call call = BpfSyscall.call();
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment program = arena.allocateFrom(JAVA_LONG, instructions);

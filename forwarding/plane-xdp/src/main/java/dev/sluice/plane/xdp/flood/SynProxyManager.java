@@ -50,7 +50,7 @@ public final class SynProxyManager {
       BpfCompiler.OF_THIS_BUILD.annotate(
           new Diagnosis(
               "this kernel refuses the programs of the SYN proxy",
-              "use Linux 6.0 or later, or remove syn_proxy"));
+              "use Linux 6.0 or later, or RHEL 9.6 or later, or remove syn_proxy"));
 
   private final PlaneMaps maps;
   private final ServiceMapWriter tables;

@@ -3,13 +3,13 @@ package dev.sluice.plane.xdp.maps;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
-import dev.sluice.linux.KernelVersion;
 import dev.sluice.linux.bpf.BpfException;
 import dev.sluice.linux.bpf.BpfFs;
 import dev.sluice.linux.bpf.BpfLoadSpec;
 import dev.sluice.linux.bpf.BpfMap;
 import dev.sluice.linux.bpf.BpfObject;
 import dev.sluice.linux.bpf.BpfProgram;
+import dev.sluice.linux.bpf.BpfStackProbe;
 import dev.sluice.linux.bpf.OnlineCpus;
 import dev.sluice.plane.xdp.layout.BpfTableFactory;
 import dev.sluice.plane.xdp.layout.EndpointHashTable;
@@ -235,11 +235,11 @@ public final class PlaneMaps implements AutoCloseable {
   }
 
   /**
-   * Adds the programs that a kernel before 6.9 may reject. They must be tried now, while the plane
-   * can still fall back to the other form of tables.
+   * Adds the programs that this kernel may reject for their stack. They must be tried now, while
+   * the plane can still fall back to the other form of tables.
    */
   private static Set<Part> withPossiblyRejected(Set<Part> parts) {
-    return KernelVersion.current().atLeast(6, 9) ? parts : Part.portableParts();
+    return BpfStackProbe.countsInSmallSteps() ? parts : Part.portableParts();
   }
 
   private static PlaneMaps adopt(

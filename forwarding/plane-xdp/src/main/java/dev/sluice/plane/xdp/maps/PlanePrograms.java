@@ -2,7 +2,6 @@ package dev.sluice.plane.xdp.maps;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
-import dev.sluice.linux.KernelVersion;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.bpf.BpfException;
 import dev.sluice.linux.bpf.BpfFs;
@@ -298,6 +297,7 @@ public final class PlanePrograms implements AutoCloseable {
   private volatile boolean fullNat;
   private volatile boolean synProxy;
   private volatile boolean replay;
+  private boolean lacksXdpReplay;
   private @Nullable BpfFs fs;
   private @Nullable Path directory;
 
@@ -433,7 +433,7 @@ public final class PlanePrograms implements AutoCloseable {
     if (fullNat && (tc || (xdp && synProxy))) {
       all.add(Part.FULL_TC);
     }
-    if (replay && xdp && KernelVersion.current().atLeast(5, 18)) {
+    if (replay && xdp && !lacksXdpReplay) {
       all.add(Part.REPLAY_XDP);
     }
     if (replay && tc) {
@@ -455,7 +455,12 @@ public final class PlanePrograms implements AutoCloseable {
   public void ensureLoaded(Set<Part> parts) {
     Map<String, List<Part>> missing = new HashMap<>();
     for (Part part : withEnabledFeatures(parts)) {
-      if (!isLoaded(part) && !adoptPinned(part) && !borrow(part)) {
+      if (isLoaded(part) || adoptPinned(part) || borrow(part)) {
+        continue;
+      }
+      if (part == Part.REPLAY_XDP && !parts.contains(part)) {
+        tryXdpReplay();
+      } else {
         missing.computeIfAbsent(part.object, _ -> new ArrayList<>()).add(part);
       }
     }
@@ -464,6 +469,23 @@ public final class PlanePrograms implements AutoCloseable {
       add(source.load(object, maps, objectParts), objectParts);
     });
     connectTailCalls();
+  }
+
+  /** Without these programs, a refused handshake moves with the client's next SYN. */
+  private void tryXdpReplay() {
+    try {
+      ensureLoaded(EnumSet.of(Part.REPLAY_XDP));
+    } catch (BpfException e) {
+      if (!StartFailureAnalyzer.isProgramRejection(e)) {
+        throw e;
+      }
+      lacksXdpReplay = true;
+      LOG.log(
+          System.Logger.Level.INFO,
+          "with native XDP, redispatch waits for the client to repeat its SYN, because "
+              + BpfCompiler.PROGRAMS_REJECTED
+              + " that repeat it");
+    }
   }
 
   /**
