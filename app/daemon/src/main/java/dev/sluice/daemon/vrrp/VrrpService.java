@@ -87,6 +87,7 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
   private final Path lastAdvertsPath;
   private final String firewallTable;
   private final VirtualAddressFile addressFile;
+  private final AddressMarkFile markFile;
   private final boolean afterKill;
   private final LongConsumer dualMasterListener;
   private final LongConsumer virtualMacDeadlineListener;
@@ -128,6 +129,7 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
     this.lastAdvertsPath = runtime.lastAdverts();
     this.firewallTable = runtime.firewallTable();
     this.addressFile = new VirtualAddressFile(runtime);
+    this.markFile = new AddressMarkFile(runtime);
     this.afterKill = Files.exists(lastAdvertsPath);
     this.dualMasterListener = dualMasterListener;
     this.virtualMacDeadlineListener = virtualMacDeadlineListener;
@@ -351,10 +353,11 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
     return null;
   }
 
-  /** Retries a failed write of the record of addresses. Called once a second on the core thread. */
+  /** Writes the records of addresses that are outdated. Called once a second on the core thread. */
   public void tick() {
     if (!closed) {
       addressFile.tick();
+      markFile.tick();
     }
   }
 
@@ -478,6 +481,7 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
       current.close();
       stranded.close();
       addressFile.clear();
+      markFile.clear();
     }
   }
 

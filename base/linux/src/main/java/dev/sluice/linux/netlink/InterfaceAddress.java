@@ -211,7 +211,7 @@ public record InterfaceAddress(
 
   /**
    * Returns whether keepalived or sluice added this address, so that it may move to another host.
-   * Always false before Linux 5.18.
+   * Before Linux 5.18, only the addresses in {@link AddressMarks} are known.
    */
   public boolean movable() {
     return protocol == PROTOCOL_KEEPALIVED || protocol == PROTOCOL_SLUICE;

@@ -193,6 +193,7 @@ final class RtnetlinkCodec {
     int metric = 0;
     long preferred = InterfaceAddress.FOREVER;
     long valid = InterfaceAddress.FOREVER;
+    long created = 0;
     in.attributes(RtnetlinkConstants.IFADDRMSG.byteSize());
     while (in.nextAttribute()) {
       switch (in.attributeType()) {
@@ -204,6 +205,7 @@ final class RtnetlinkCodec {
         case RtnetlinkConstants.IFA_CACHEINFO -> {
           preferred = in.attributeU32(0) & InterfaceAddress.FOREVER;
           valid = in.attributeU32(4) & InterfaceAddress.FOREVER;
+          created = Integer.toUnsignedLong(in.attributeU32(8));
         }
         case RtnetlinkConstants.IFA_RT_PRIORITY -> metric = in.attributeU32();
         case RtnetlinkConstants.IFA_PROTO -> protocol = in.attributeU8(0);
@@ -222,7 +224,10 @@ final class RtnetlinkCodec {
         broadcast,
         in.u8(IFA_SCOPE),
         flags,
-        protocol,
+        AddressMarks.OF_PROCESS.protocol(
+            new AddressMarks.Location(in.u32(IFA_INDEX), localAddress, in.u8(IFA_PREFIX)),
+            protocol,
+            created),
         localAddress.equals(address) ? null : address,
         preferred,
         valid,
@@ -347,6 +352,7 @@ final class RtnetlinkCodec {
    * what identifies the address.
    */
   static void writeAddress(NetlinkWriter out, InterfaceAddress a, boolean withOptions) {
+    AddressMarks.OF_PROCESS.onRequest(a, withOptions);
     byte[] bytes = a.address().getAddress();
     NetlinkWriter _ =
         out.u8(Addresses.family(a.address()))

@@ -95,8 +95,7 @@ public final class SourceAddressSelector {
     List<InterfaceAddress> all = addresses(choice);
     InterfaceAddress chosenVip =
         all.stream().filter(a -> a.address().equals(choice)).findFirst().orElse(null);
-    // An address that VRRP did not add is the machine's own, even if an instance lists it. Before
-    // Linux 5.18 the kernel does not know who added it.
+    // An address that VRRP did not add is the machine's own, even if an instance lists it.
     if (chosenVip == null || chosenVip.protocol() <= BY_KERNEL) {
       return options;
     }

@@ -60,8 +60,8 @@ record ProbeSourceSelector(List<InterfaceAddress> addresses, Set<InetAddress> vi
   private Optional<InetAddress> ownIpv6(Link device) {
     return addresses.stream()
         .filter(a -> a.ifindex() == device.index() && !a.ipv4() && a.usable() && !a.movable())
-        // Before Linux 5.18, only this flag distinguishes a VIP without a service from the host's
-        // own address.
+        // Before Linux 5.18, only this flag distinguishes another program's VIP from the host's own
+        // address.
         .filter(a -> (a.flags() & InterfaceAddress.DEPRECATED) == 0)
         .map(InterfaceAddress::address)
         .filter(address -> !vips.contains(address))
