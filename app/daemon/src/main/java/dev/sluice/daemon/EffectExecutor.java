@@ -7,6 +7,9 @@ import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.lvs.DataPlane;
+import dev.sluice.sync.DirectorSummary;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class EffectExecutor {
   private final Subsystems subsystems;
+  private @Nullable DirectorSummary latestSummary;
   private final HostAddressReader addressReader = new HostAddressReader();
 
   EffectExecutor(Subsystems subsystems) {
@@ -66,8 +70,10 @@ final class EffectExecutor {
       }
       case DirectorEffect.AllocateAddresses e -> subsystems.kubernetes.allocates(e.allocates());
       case DirectorEffect.SetSyncScope e -> subsystems.sync.setSyncScope(e.scope());
-      case DirectorEffect.PublishSummary e -> subsystems.sync.publishSummary(e.summary());
-      // A call to the API of the cloud provider that moves a floating IP between hosts.
+      case DirectorEffect.PublishSummary e -> {
+        latestSummary = e.summary();
+        publishSummary();
+      }
       case DirectorEffect.CallProvider e -> subsystems.floating.start(e, subsystems.director::post);
       case DirectorEffect.StoreRevisions e -> subsystems.revisions.store(e.known());
       case DirectorEffect.StoreDrain e -> subsystems.handovers.storeDrain(e.drain());
@@ -146,6 +152,17 @@ final class EffectExecutor {
       subsystems.discovery.onHealthChange();
     } else if (event instanceof JournalEvent.ServicesChanged) {
       subsystems.core.execute(subsystems.ipvs::configured);
+    }
+  }
+
+  /** A peer that hears of a handover relies on this director to hold its resets back. */
+  private void publishSummary() {
+    DirectorSummary summary = Objects.requireNonNull(latestSummary);
+    CompletableFuture<?> hold = subsystems.plane.resetHoldApplied();
+    if (hold.isDone() || !(summary.handingOver() || summary.assistingHandover())) {
+      subsystems.sync.publishSummary(summary);
+    } else {
+      var _ = hold.thenRunAsync(this::publishSummary, subsystems.coreExecutor);
     }
   }
 }

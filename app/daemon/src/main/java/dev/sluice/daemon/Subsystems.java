@@ -64,6 +64,7 @@ import dev.sluice.report.status.ClusterClientRates;
 import dev.sluice.report.status.OverviewRowCache;
 import dev.sluice.sync.ConnectionAttemptCounts;
 import dev.sluice.vrrp.VrrpEvent;
+import dev.sluice.vrrp.VrrpState;
 import java.util.List;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadLocalRandom;
@@ -306,6 +307,9 @@ final class Subsystems {
   private void onVrrpEvent(JournalEvent event) {
     journal.append(event);
     if (event instanceof JournalEvent.Vrrp(VrrpEvent vrrpEvent)) {
+      if (vrrpEvent instanceof VrrpEvent.StateChanged change && change.to() == VrrpState.MASTER) {
+        plane.prepareTakeover();
+      }
       core.execute(() -> {
         syncDaemons.onVrrpEvent(vrrpEvent);
         serviceMonitor.onVrrp(vrrpEvent);

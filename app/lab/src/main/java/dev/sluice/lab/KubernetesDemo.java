@@ -88,7 +88,7 @@ public final class KubernetesDemo {
         "both directors to connect to the API server",
         () ->
             master.isMaster("cluster", LabKubernetesCluster.VIP)
-                && (backup.isInSync() || output.usesIpvs())
+                && backup.isInSync()
                 && isConnected(master)
                 && isConnected(backup));
     long start = System.nanoTime();

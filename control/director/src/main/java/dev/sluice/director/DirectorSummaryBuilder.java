@@ -33,6 +33,7 @@ final class DirectorSummaryBuilder {
         directorName,
         handingOver,
         parts.syncPolicy().isAssistingPeerHandover(),
+        parts.peers().syncDaemon(),
         routers(parts),
         parts.announcements().offeredAddresses(),
         parts.maglevSync().publishedTables(),

@@ -44,6 +44,7 @@ public record DirectorSummary(
     String name,
     boolean handingOver,
     boolean assistingHandover,
+    SyncDaemon syncDaemon,
     List<Router> routers,
     Set<InetAddress> announced,
     @Nullable List<MaglevSummary> tables,
@@ -96,6 +97,22 @@ public record DirectorSummary(
       int liveCount,
       boolean checked,
       boolean sufficient) {}
+
+  /** Whether a director has {@code lvs_sync_daemon}. */
+  public enum SyncDaemon {
+    /** The director's release does not report it. */
+    UNKNOWN,
+    NONE,
+    BESIDE_LINK,
+    /** With IPVS, the daemon needs the kernel's threads, so the link carries no connections. */
+    INSTEAD_OF_LINK;
+
+    /** Returns whether two directors have no common way to share connections. */
+    public boolean excludes(SyncDaemon other) {
+      return (this == NONE && other == INSTEAD_OF_LINK)
+          || (this == INSTEAD_OF_LINK && other == NONE);
+    }
+  }
 
   /** The state of a VRRP instance. */
   public enum State {

@@ -60,10 +60,10 @@ public record SyncSnapshot(
   /**
    * The reason why a receiver could not continue some of the connections that it has received.
    *
-   * <p>A gap does not block a move of VIPs. Missing servers are found by the comparison of the two
-   * directors before the move, which covers only the services of the VIPs that move. The other gaps
-   * could block the move indefinitely: a port clash can last as long as a connection does, and
-   * evictions as long as the load does.
+   * <p>Only {@link #SYNC_DAEMON} blocks a move of VIPs. Missing servers are found by the comparison
+   * of the two directors before the move, which covers only the services of the VIPs that move. The
+   * other gaps could block the move indefinitely: a port clash can last as long as a connection
+   * does, and evictions as long as the load does.
    */
   public enum Gap {
     NONE,
@@ -76,6 +76,8 @@ public record SyncSnapshot(
      * have.
      */
     EVICTED,
+    /** One director shares connections only by {@code lvs_sync_daemon}, which the other lacks. */
+    SYNC_DAEMON,
     /** A reason that only a later release knows. */
     OTHER
   }
@@ -111,6 +113,13 @@ public record SyncSnapshot(
       this(stage, reason, connections, behind, behind, false, 0, Gap.NONE);
     }
 
+    /** Returns a copy with another gap, unless the direction is disconnected. */
+    public Direction with(Gap other) {
+      return stage == Stage.APART
+          ? this
+          : new Direction(stage, reason, connections, behind, lag, lagging, overflowCount, other);
+    }
+
     /** Returns whether a failover to the receiver would preserve the connections. */
     public boolean isInSync() {
       return isKeepingUp() && gap == Gap.NONE;
@@ -140,15 +149,18 @@ public record SyncSnapshot(
             case SERVERS -> "lacks the service or server of some connections";
             case PORTS -> "has lost connections to port clashes";
             case EVICTED -> "has evicted connections from its full table";
-            case OTHER -> "cannot take over some connections";
+            case SYNC_DAEMON, OTHER -> "cannot take over some connections";
           };
     }
 
     /**
-     * Describes why a connected receiver does not keep up (overflow or lag), as a phrase that
-     * follows its name in a message. Returns null if it keeps up.
+     * Describes why a connected receiver does not keep up, as a phrase that follows its name in a
+     * message. Returns null if it keeps up.
      */
     public @Nullable String describeShortfall() {
+      if (gap == Gap.SYNC_DAEMON) {
+        return "gets no connections, because only one director has lvs_sync_daemon";
+      }
       if (overflowCount > 0) {
         return "has had no room for some connections";
       }

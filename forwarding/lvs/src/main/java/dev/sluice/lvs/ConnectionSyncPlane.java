@@ -4,6 +4,7 @@ import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.KernelConnectionTable;
 import dev.sluice.lvs.connection.LinkSettings;
 import dev.sluice.lvs.connection.PlaneSyncSettings;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,6 +63,14 @@ public interface ConnectionSyncPlane {
    * blocks. A newly opened data plane awaits no connections.
    */
   default void awaitConnections(boolean awaited) {}
+
+  /** Returns what completes when {@link #awaitConnections} has taken effect, or has failed. */
+  default CompletableFuture<?> resetHoldApplied() {
+    return CompletableFuture.completedFuture(true);
+  }
+
+  /** Called on VRRP's thread when an instance becomes MASTER, before its gratuitous ARP. */
+  default void prepareTakeover() {}
 
   /**
    * Sets a watchdog deadline after which the data plane considers this process frozen or dead. From

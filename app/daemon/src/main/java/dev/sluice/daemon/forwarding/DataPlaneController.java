@@ -304,6 +304,20 @@ public final class DataPlaneController {
     }
   }
 
+  /** See {@link DataPlane#resetHoldApplied}. */
+  public CompletableFuture<?> resetHoldApplied() {
+    DataPlane current = plane;
+    return current == null ? CompletableFuture.completedFuture(true) : current.resetHoldApplied();
+  }
+
+  /** See {@link DataPlane#prepareTakeover}. */
+  public void prepareTakeover() {
+    DataPlane current = plane;
+    if (current != null) {
+      current.prepareTakeover();
+    }
+  }
+
   /**
    * Begins the reset hold, because this host has met another VRRP master, whose clients are about
    * to arrive. The hold begins only if the director has armed it, which requires connection sync.

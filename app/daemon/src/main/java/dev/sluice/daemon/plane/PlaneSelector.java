@@ -357,7 +357,7 @@ public final class PlaneSelector implements PlaneFactory {
             "forwarding with IPVS, because "
                 + reason
                 + ": there is no full NAT, maglev, allow or deny, syn_proxy, redispatch, connection"
-                + " limit or log, trace or block, and clients pass the firewall",
+                + " limit or log, trace or block, and the firewall applies to clients",
             PlaneKindDecision.remedyFor(reason, ProblemCode.PLANE_FALLBACK.remedy())));
   }
 

@@ -77,6 +77,7 @@ class FilteredVrrpRuleTest {
             "lb2",
             false,
             false,
+            DirectorSummary.SyncDaemon.UNKNOWN,
             List.of(routers),
             Set.of(),
             null,

@@ -9,6 +9,7 @@ import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.port.EffectOutbox;
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.DirectorSummary.SyncDaemon;
 import dev.sluice.sync.HandoverNotice;
 import dev.sluice.sync.SyncSnapshot.Direction;
 import dev.sluice.sync.SyncSnapshot.Peer;
@@ -37,7 +38,7 @@ public final class PeerTracker {
   /** The settings in effect, or null if sync is not configured. */
   private @Nullable ConnectionSync activeSettings;
 
-  private boolean linkCarriesConnections;
+  private SyncDaemon syncDaemon = SyncDaemon.NONE;
   private boolean syncDaemonSends;
 
   private @Nullable Cluster cluster;
@@ -68,7 +69,10 @@ public final class PeerTracker {
   public void configure(Configuration next, boolean carries) {
     cluster = next.cluster();
     activeSettings = next.connectionSync();
-    linkCarriesConnections = carries;
+    syncDaemon =
+        !carries
+            ? SyncDaemon.INSTEAD_OF_LINK
+            : next.hasSyncDaemon() ? SyncDaemon.BESIDE_LINK : SyncDaemon.NONE;
     reconfigured = true;
   }
 
@@ -121,7 +125,12 @@ public final class PeerTracker {
 
   /** Returns whether a link that is in sync proves that its receiver has the connections. */
   public boolean carriesConnections() {
-    return isSyncRunning() && linkCarriesConnections;
+    return isSyncRunning() && syncDaemon != SyncDaemon.INSTEAD_OF_LINK;
+  }
+
+  /** Returns how this director uses {@code lvs_sync_daemon}. */
+  public SyncDaemon syncDaemon() {
+    return syncDaemon;
   }
 
   /**

@@ -118,7 +118,9 @@ final class HandoverResults {
   /** Returns the refusal of a command whose successor has not prepared in time. */
   static HandoverCommand.Outcome successorUnprepared(
       HandoverCommand command, HandoverPlan plan, InetAddress successor) {
-    String reason = Addresses.text(successor) + " did not prepare for the addresses in time";
+    String reason =
+        Addresses.text(successor)
+            + " did not prepare for the addresses in time: see 'sluice status' on both directors";
     return command instanceof HandoverCommand.Switchover
         ? new HandoverCommand.Switched(
             plan.groups().getFirst().response(MoveResult.REFUSED, reason))

@@ -151,6 +151,7 @@ class ColocatedRealServersTest {
             "lb2",
             false,
             false,
+            DirectorSummary.SyncDaemon.UNKNOWN,
             List.of(),
             Set.of(),
             null,

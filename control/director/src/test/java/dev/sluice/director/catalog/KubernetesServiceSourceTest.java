@@ -139,6 +139,7 @@ class KubernetesServiceSourceTest {
                 name,
                 false,
                 false,
+                DirectorSummary.SyncDaemon.UNKNOWN,
                 List.of(),
                 Set.of(),
                 null,

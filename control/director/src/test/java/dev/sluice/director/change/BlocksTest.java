@@ -316,6 +316,7 @@ class BlocksTest {
                 "lb2",
                 false,
                 false,
+                DirectorSummary.SyncDaemon.UNKNOWN,
                 List.of(),
                 Set.of(),
                 null,

@@ -253,6 +253,7 @@ class SharedOverridesTest {
                 "lb1",
                 false,
                 false,
+                DirectorSummary.SyncDaemon.UNKNOWN,
                 List.of(),
                 Set.of(),
                 null,

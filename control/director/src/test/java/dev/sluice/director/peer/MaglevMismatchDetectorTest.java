@@ -115,6 +115,7 @@ class MaglevMismatchDetectorTest {
             "lb2",
             false,
             false,
+            DirectorSummary.SyncDaemon.UNKNOWN,
             List.of(),
             Set.of(),
             tables,

@@ -23,6 +23,7 @@ public final class SamplePeers {
         name,
         handingOver,
         assistingHandover,
+        DirectorSummary.SyncDaemon.UNKNOWN,
         routers,
         Set.of(),
         null,

@@ -69,6 +69,7 @@ public final class TestPair {
         s.name(),
         s.handingOver(),
         s.assistingHandover(),
+        s.syncDaemon(),
         s.routers(),
         s.announced(),
         s.tables(),

@@ -217,6 +217,7 @@ final class DirectorSummaryReader {
                 name,
                 (flags & FrameFormat.HANDING_OVER) != 0,
                 (flags & FrameFormat.ASSISTING_HANDOVER) != 0,
+                FrameFormat.SYNC_DAEMONS.get((flags >> FrameFormat.SYNC_DAEMON_SHIFT) & 3),
                 routers,
                 announced,
                 (flags & FrameFormat.HAS_TABLES) == 0 ? null : tables,

@@ -3,6 +3,7 @@ package dev.sluice.sync.codec;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Impairment;
+import dev.sluice.sync.DirectorSummary.SyncDaemon;
 import dev.sluice.sync.SyncSnapshot.Gap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -265,6 +266,13 @@ final class FrameFormat {
 
   /** Set if the summary lists all {@code maglev} tables of the director, even if there are none. */
   static final int HAS_TABLES = 4;
+
+  /** The position of the two bits in these flags that hold a {@code DirectorSummary.SyncDaemon}. */
+  static final int SYNC_DAEMON_SHIFT = 3;
+
+  static final List<SyncDaemon> SYNC_DAEMONS =
+      List.of(
+          SyncDaemon.UNKNOWN, SyncDaemon.NONE, SyncDaemon.BESIDE_LINK, SyncDaemon.INSTEAD_OF_LINK);
 
   /**
    * The size of the smallest connection entry: state, flags, client port, server ID, idle time and

@@ -175,7 +175,9 @@ public final class FrameWriter {
     int flags =
         (director.handingOver() ? FrameFormat.HANDING_OVER : 0)
             | (director.assistingHandover() ? FrameFormat.ASSISTING_HANDOVER : 0)
-            | (tables == null ? 0 : FrameFormat.HAS_TABLES);
+            | (tables == null ? 0 : FrameFormat.HAS_TABLES)
+            | (FrameFormat.SYNC_DAEMONS.indexOf(director.syncDaemon())
+                << FrameFormat.SYNC_DAEMON_SHIFT);
     beginFrame(FrameFormat.DIRECTOR, 3 + text.length)
         .put((byte) flags)
         .putShort((short) count)

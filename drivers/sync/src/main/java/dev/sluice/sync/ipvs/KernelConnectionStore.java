@@ -4,6 +4,7 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
+import dev.sluice.lvs.connection.KernelConnection;
 import dev.sluice.lvs.connection.KernelConnectionTable;
 import dev.sluice.lvs.connection.SyncedConnection;
 import java.nio.ByteBuffer;
@@ -76,8 +77,12 @@ public final class KernelConnectionStore implements ConnectionStore {
   private long lastScan;
   private long scanAgeNanos;
   private long ordinaryScanNanos;
+  private long lastListingNanos = Long.MIN_VALUE;
   private int logged;
   private boolean lostMessages;
+
+  /** Whether the last listing is the only report of some entries, which it may have skipped. */
+  private boolean needsSecondListing;
 
   /** The log has all changes after this scan. */
   private long loggedAfter;
@@ -135,9 +140,8 @@ public final class KernelConnectionStore implements ConnectionStore {
 
   @Override
   public long scan(Set<VirtualServer.Key> exempt, Set<VirtualServer.Key> excludedServices) {
-    if (handoverScan != null) {
-      // The messages that this scan replaces are gone.
-      return scanForHandover(excludedServices);
+    if (handoverScan != null || needsSecondListing) {
+      return scanByListing(excludedServices, false);
     }
     excluded = excludedServices;
     ordinaryScanNanos = clock.getAsLong();
@@ -163,11 +167,19 @@ public final class KernelConnectionStore implements ConnectionStore {
 
   @Override
   public long scanForHandover(Set<VirtualServer.Key> excludedServices) {
+    return scanByListing(excludedServices, true);
+  }
+
+  private long scanByListing(Set<VirtualServer.Key> excludedServices, boolean replacesMessages) {
     excluded = excludedServices;
     if (handoverScan == null) {
-      var _ = takeMessages(); // They are older than the listing.
+      if (replacesMessages) {
+        var _ = takeMessages(); // They are older than the listing.
+      }
+      needsSecondListing = replacesMessages;
       long now = clock.getAsLong();
       if (servesNothing()) {
+        lastListingNanos = now;
         return finishScan(List.of(), now);
       }
       long since = ordinaryScanNanos;
@@ -181,27 +193,30 @@ public final class KernelConnectionStore implements ConnectionStore {
       return 0;
     }
     handoverScan = null;
-    return finishScan(running.result.join(), running.nanos);
+    // Older kernels skip an entry for each one that expires during a listing. So a scan vouches
+    // only for the entries that have had two chances.
+    List<SyncedConnection> found = running.result.join();
+    long previous = Math.max(ordinaryScanNanos, lastListingNanos);
+    lastListingNanos = running.nanos;
+    return finishScan(found, previous);
   }
 
   private boolean servesNothing() {
     return kernel.services().services().stream().allMatch(s -> excluded.contains(s.key()));
   }
 
-  /**
-   * Lists what the peers lack of the entries that the messages until then may not have had. The
-   * table is read twice, because older kernels skip an entry for each one that expires meanwhile.
-   */
+  /** Lists what the peers lack of the entries that the messages until then may not have had. */
   private List<SyncedConnection> listRecent(long sinceNanos) {
     var converter = new KernelEntryConverter(listServices.current());
-    return Stream.of(1, 2)
-        .flatMap(_ -> kernel.list())
-        .map(converter::convertInAnyState)
-        .filter(Objects::nonNull)
-        .filter(c -> c.idle() <= hundredthsSince(sinceNanos) + RECENT_SECONDS * 100)
-        .filter(this::markShared)
-        .limit(MAX_LOGGED)
-        .toList();
+    try (Stream<KernelConnection> entries = kernel.list()) {
+      return entries
+          .map(converter::convertInAnyState)
+          .filter(Objects::nonNull)
+          .filter(c -> c.idle() <= hundredthsSince(sinceNanos) + RECENT_SECONDS * 100)
+          .filter(this::markShared)
+          .limit(MAX_LOGGED)
+          .toList();
+    }
   }
 
   private int hundredthsSince(long nanos) {

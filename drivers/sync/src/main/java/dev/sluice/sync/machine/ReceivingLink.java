@@ -173,11 +173,16 @@ public final class ReceivingLink {
       current = contact;
       inbound = status.snapshot();
     } while (!current.equals(contact));
+    Direction outbound = receivers.outboundState(address, incarnationId);
+    DirectorSummary local = host.summary();
+    DirectorSummary remote = current.summary();
+    boolean excluded =
+        local != null && remote != null && local.syncDaemon().excludes(remote.syncDaemon());
     return new SyncSnapshot.Peer(
         address,
         current.connectAttempted(),
-        inbound,
-        receivers.outboundState(address, incarnationId),
+        excluded ? inbound.with(Gap.SYNC_DAEMON) : inbound,
+        excluded ? outbound.with(Gap.SYNC_DAEMON) : outbound,
         unknownServiceCount.sum(),
         tableFullCount.sum(),
         portClashCount.sum(),

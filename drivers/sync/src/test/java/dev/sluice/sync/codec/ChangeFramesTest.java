@@ -39,8 +39,21 @@ class ChangeFramesTest {
     sent.add(
         new SyncMessage.Summary(
             new DirectorSummary(
-                "a", false, false, List.of(), Set.of(), null, null, orders, null, null, null, null,
-                null, changes)));
+                "a",
+                false,
+                false,
+                DirectorSummary.SyncDaemon.UNKNOWN,
+                List.of(),
+                Set.of(),
+                null,
+                null,
+                orders,
+                null,
+                null,
+                null,
+                null,
+                null,
+                changes)));
     writer.write(sent.getLast());
     writer.flush();
     return bytes.size() - before;

@@ -225,12 +225,13 @@ class CodecTest {
     var site = new SiteState(true, false, false, true, 1, 2, true);
     var status = new DrainStatus(false, List.of(), false, null, site, true);
     same(
-        "00000010 2a 08 00 00000000 19 00000001 00000002" + "00000005 0b 00 0000 61",
+        "00000010 2a 08 00 00000000 19 00000001 00000002" + "00000005 0b 18 0000 61",
         new SyncMessage.Summary(
             new DirectorSummary(
                 "a",
                 false,
                 false,
+                DirectorSummary.SyncDaemon.INSTEAD_OF_LINK,
                 List.of(),
                 Set.of(),
                 null,
@@ -306,6 +307,7 @@ class CodecTest {
                 "a",
                 true,
                 false,
+                DirectorSummary.SyncDaemon.UNKNOWN,
                 List.of(),
                 Set.of(),
                 null,
@@ -327,6 +329,7 @@ class CodecTest {
                 "a",
                 false,
                 false,
+                DirectorSummary.SyncDaemon.UNKNOWN,
                 List.of(),
                 Set.of(address("192.0.2.100")),
                 List.of(new DirectorSummary.MaglevSummary("s", 1, 2, 3, 4, true, true)),
@@ -346,6 +349,7 @@ class CodecTest {
                 "a",
                 false,
                 false,
+                DirectorSummary.SyncDaemon.UNKNOWN,
                 List.of(),
                 Set.of(),
                 null,

@@ -37,6 +37,7 @@ class HealthCodecTest {
             "a",
             false,
             false,
+            DirectorSummary.SyncDaemon.UNKNOWN,
             List.of(),
             Set.of(),
             null,

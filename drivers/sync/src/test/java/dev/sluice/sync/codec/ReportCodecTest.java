@@ -58,6 +58,7 @@ class ReportCodecTest {
             "a",
             false,
             false,
+            DirectorSummary.SyncDaemon.UNKNOWN,
             List.of(),
             Set.of(),
             null,

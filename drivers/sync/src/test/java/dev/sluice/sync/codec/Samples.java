@@ -151,6 +151,7 @@ final class Samples {
         name,
         handingOver,
         assistingHandover,
+        DirectorSummary.SyncDaemon.UNKNOWN,
         routers,
         Set.of(),
         null,

@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -30,8 +31,9 @@ class KernelConnectionStoreTest {
   private static final int IDLE = 600;
 
   private final Kernel kernel = new Kernel();
+  private final AtomicLong clock = new AtomicLong();
   private final ConnectionStore store =
-      new KernelConnectionStore(kernel, 1, () -> 0, Runnable::run);
+      new KernelConnectionStore(kernel, 1, clock::get, Runnable::run);
 
   private static final class Kernel implements KernelConnectionTable {
     final List<KernelConnection> entries = new ArrayList<>();
@@ -157,14 +159,32 @@ class KernelConnectionStoreTest {
     kernel.entries.add(entry(1, 80, "ESTABLISHED", IDLE));
     kernel.entries.add(entry(2, 80, "ESTABLISHED", FRESH));
     kernel.omittedOnce.add(entry(3, 80, "SYN_RECV", 60));
+    clock.set(100);
     long first = store.scanForHandover(Set.of());
-    assertThat(portsAfter(before)).containsExactly(2, 3);
+    assertThat(portsAfter(before)).containsExactly(2);
+    assertThat(store.scanAgeNanos()).as("one listing proves nothing").isEqualTo(100);
+
+    clock.set(130);
+    long second = store.scanForHandover(Set.of());
+    assertThat(portsAfter(first)).containsExactly(3);
+    assertThat(store.scanAgeNanos()).isEqualTo(30);
+
     long _ = store.scanForHandover(Set.of());
-    assertThat(portsAfter(first)).isEmpty();
+    assertThat(portsAfter(second)).isEmpty();
   }
 
   @Test
-  void aCopiedHandshakeOutlastsAConnectionThatThenStaysIdle() {
+  void whatTheLastListingOfAHandoverSkipsIsSentAfterIt() {
+    kernel.omittedOnce.add(entry(1, 80, "ESTABLISHED", FRESH));
+    long last = store.scanForHandover(Set.of());
+
+    long _ = store.scan();
+
+    assertThat(portsAfter(last)).containsExactly(1);
+  }
+
+  @Test
+  void aCopiedHandshakeLastsAsLongAsAConnectionThatThenStaysIdle() {
     long before = store.scan();
     kernel.entries.add(entry(1, 80, "SYN_RECV", 60));
     long _ = store.scanForHandover(Set.of());

@@ -176,6 +176,16 @@ final class IpvsPlane implements DataPlane {
   }
 
   @Override
+  public CompletableFuture<?> resetHoldApplied() {
+    return resetHold.applied();
+  }
+
+  @Override
+  public void prepareTakeover() {
+    settings.prepareTakeover();
+  }
+
+  @Override
   public synchronized void setListener(Consumer<PlaneEvent> next) {
     listener = next;
   }

@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Applies the configuration's {@code lvs_settings} to the kernel's IPVS: the sysctls below {@code
@@ -77,8 +78,12 @@ final class IpvsSettingsApplier {
   private boolean expireTemplates;
 
   private boolean hasTable;
-  private boolean relays;
-  private boolean standsBy;
+  private volatile boolean relays;
+  private volatile boolean standsBy;
+
+  /** For how many more ticks a takeover overrides {@link #standsBy}, which follows it later. */
+  private final AtomicInteger takeoverTicks = new AtomicInteger();
+
   private boolean keepsHostDefaults;
 
   /** Whether a drain ends by resetting its connections, which needs {@code expire_nodest_conn}. */
@@ -110,9 +115,22 @@ final class IpvsSettingsApplier {
    */
   void setRelay(boolean on, boolean standby) {
     if (on != relays || (on && standby != standsBy)) {
+      takeoverTicks.set(0);
       relays = on;
       standsBy = standby;
       applySysctls();
+    }
+  }
+
+  /** Lets the kernel forward in spite of {@code backup_only}. Needs no lock. */
+  void prepareTakeover() {
+    if (relays && standsBy) {
+      takeoverTicks.set(2);
+      try {
+        TemporarySysctls.set(PREFIX + "backup_only", "0");
+      } catch (SyscallException _) {
+        // The next change of the sysctls tries again, and reports a refusal.
+      }
     }
   }
 
@@ -162,6 +180,9 @@ final class IpvsSettingsApplier {
 
   /** Retries the sysctls that could not be set, because the cause may have been a shortage. */
   void tick() {
+    if (takeoverTicks.getAndUpdate(left -> Math.max(0, left - 1)) == 1) {
+      applySysctls();
+    }
     if (failedSysctls.isEmpty() || ++ticks % RETRY_INTERVAL_TICKS != 0) {
       return;
     }
@@ -187,7 +208,7 @@ final class IpvsSettingsApplier {
       wanted.putAll(RELAY);
     }
     // The relay's receiver always runs, and with backup_only it would end all forwarding.
-    if (relays && !standsBy) {
+    if (relays && (!standsBy || takeoverTicks.get() > 0)) {
       wanted.put("backup_only", 0);
     }
     wanted.keySet().removeAll(NO_SYSCTLS);

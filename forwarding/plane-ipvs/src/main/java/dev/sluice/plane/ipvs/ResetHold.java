@@ -1,5 +1,7 @@
 package dev.sluice.plane.ipvs;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.UnsupportedKernelException;
@@ -10,7 +12,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +34,7 @@ final class ResetHold implements AutoCloseable {
   private @Nullable NftablesClient nftables;
   private volatile @Nullable Duration lifetime;
   private volatile ServiceTable services = ServiceTable.empty();
+  private volatile CompletableFuture<Boolean> firstWrite = CompletableFuture.completedFuture(true);
   private volatile boolean held;
   private volatile @Nullable Diagnosis fault;
 
@@ -46,7 +48,7 @@ final class ResetHold implements AutoCloseable {
     boolean changed = (syncWait == null) != (lifetime == null);
     lifetime = syncWait == null || syncWait.compareTo(MIN_LIFETIME) > 0 ? syncWait : MIN_LIFETIME;
     if (changed) {
-      requestWrite(WAIT);
+      awaitBriefly(requestWrite());
     }
   }
 
@@ -58,7 +60,10 @@ final class ResetHold implements AutoCloseable {
     if (next != held) {
       held = next;
       if (lifetime != null) {
-        requestWrite(next ? WAIT : Duration.ZERO);
+        firstWrite = requestWrite();
+        if (next) {
+          awaitBriefly(firstWrite);
+        }
       }
     }
   }
@@ -70,7 +75,7 @@ final class ResetHold implements AutoCloseable {
   /** Renews the filter, or repeats a change that has failed. Call this once a second. */
   void tick() {
     if (lifetime != null && (held || fault != null)) {
-      requestWrite(Duration.ZERO);
+      var _ = requestWrite();
     }
   }
 
@@ -79,7 +84,16 @@ final class ResetHold implements AutoCloseable {
     return fault;
   }
 
-  private void requestWrite(Duration wait) {
+  /** Returns what completes when the kernel has answered the last {@link #set}. */
+  CompletableFuture<?> applied() {
+    return firstWrite;
+  }
+
+  private static void awaitBriefly(CompletableFuture<Boolean> written) {
+    boolean _ = written.copy().completeOnTimeout(false, WAIT.toMillis(), MILLISECONDS).join();
+  }
+
+  private CompletableFuture<Boolean> requestWrite() {
     var written = new CompletableFuture<Boolean>();
     CompletableFuture<Boolean> earlier = queued.compareAndExchange(null, written);
     if (earlier == null && !writer.isShutdown()) {
@@ -89,12 +103,7 @@ final class ResetHold implements AutoCloseable {
         written.complete(true);
       });
     }
-    if (wait.isPositive()) {
-      boolean _ =
-          (earlier == null ? written : earlier)
-              .completeOnTimeout(false, wait.toMillis(), TimeUnit.MILLISECONDS)
-              .join();
-    }
+    return earlier == null ? written : earlier;
   }
 
   private void write(@Nullable Duration keyLifetime) {

@@ -234,6 +234,7 @@ class PeerReportsTest {
                 "lb2",
                 false,
                 false,
+                DirectorSummary.SyncDaemon.UNKNOWN,
                 List.of(),
                 Set.of(),
                 null,
