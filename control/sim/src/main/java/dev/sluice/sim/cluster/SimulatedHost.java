@@ -315,6 +315,11 @@ public final class SimulatedHost {
     files.full(full, daemon != null);
   }
 
+  /** Makes the daemons of this host forward with the kernel's IPVS. */
+  public void useIpvs() {
+    kernel.usesIpvs = true;
+  }
+
   /** Sets whether it takes seconds to insert each page of connections that the peers send. */
   public void slowSync(boolean slow) {
     syncIsSlow = slow;

@@ -37,6 +37,7 @@ final class SimulatedHostKernel {
   private boolean refusesHooks;
   private boolean refusesTables;
   boolean refusesPlane;
+  boolean usesIpvs;
 
   /** The VIPs on the loopback interface, for a real server on this host. */
   Set<InetAddress> loopback = Set.of();
@@ -161,6 +162,9 @@ final class SimulatedHostKernel {
     if (plane == null) {
       plane = new MemoryPlane(host.clock::nanos, host.spec().interfaces(), host.random.nextLong());
       plane.local(this::isLocal);
+      if (usesIpvs) {
+        plane.modelIpvs();
+      }
       plane.refuseHooks(refusesHooks);
       plane.refuseTables(refusesTables);
       plane.onChange(host::connectionsChanged);

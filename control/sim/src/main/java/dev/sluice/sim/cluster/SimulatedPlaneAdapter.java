@@ -69,7 +69,7 @@ final class SimulatedPlaneAdapter {
     plane.setListener(this::onEvent);
     holdResets(hold);
     configureSyncRecords(synced, recipients);
-    director.deliver(new DirectorInput.PlaneOpened(false));
+    director.deliver(new DirectorInput.PlaneOpened(host.kernel.usesIpvs));
     Objects.requireNonNull(host.daemon()).sync.storeChanged();
     tickLater();
   }

@@ -35,6 +35,9 @@ final class MemoryConnectionEntry {
    */
   MemoryConnectionStore.@Nullable Mark mark;
 
+  /** When a scan first left a change of this entry for later, or null if none is waiting. */
+  @Nullable Long heldBackSince;
+
   MemoryConnectionEntry(
       MemoryFlowKey flow, MemoryRealServer server, ConnectionState state, long seen) {
     this.flow = flow;

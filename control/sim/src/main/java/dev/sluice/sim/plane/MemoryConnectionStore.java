@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +32,9 @@ final class MemoryConnectionStore implements ConnectionStore {
 
   private static final long CENTISECOND_NANOS = 10_000_000L;
   private static final long HALF_OPEN_NANOS = 4_000_000_000L;
+
+  /** With the second between two heartbeats, this gives the 2 to 3 s of the kernel's buffer. */
+  private static final long RELAY_DELAY_NANOS = 2_000_000_000L;
 
   /**
    * The state of an entry as a scan has found it.
@@ -67,6 +71,9 @@ final class MemoryConnectionStore implements ConnectionStore {
    */
   boolean sendsSyncRecords;
 
+  /** Whether changes come through the relay of IPVS, and so are late outside a handover. */
+  boolean relayed;
+
   /** Creates a store that has not scanned yet, and clears the marks of any previous store. */
   MemoryConnectionStore(
       MemoryConnectionTable table, MemoryServiceSet services, LongSupplier clock, long number) {
@@ -90,7 +97,7 @@ final class MemoryConnectionStore implements ConnectionStore {
 
   @Override
   public long capacity() {
-    return SLOTS;
+    return relayed ? 0 : SLOTS;
   }
 
   /**
@@ -132,6 +139,15 @@ final class MemoryConnectionStore implements ConnectionStore {
 
   @Override
   public long scan(Set<VirtualServer.Key> byTable) {
+    return scan(byTable, relayed && scan > 0 ? RELAY_DELAY_NANOS : 0);
+  }
+
+  @Override
+  public long scanForHandover(Set<VirtualServer.Key> excludedServices) {
+    return scan(Set.of(), 0);
+  }
+
+  private long scan(Set<VirtualServer.Key> byTable, long delayNanos) {
     scan++;
     unshared = byTable;
     long now = clock.getAsLong();
@@ -140,6 +156,14 @@ final class MemoryConnectionStore implements ConnectionStore {
       if (entry.isHalfOpen() || entry.state == ConnectionState.UDP_NEW) {
         continue;
       }
+      if (delayNanos > 0 && needsScan(entry) && !insertedByPeers.containsKey(entry.flow)) {
+        long since = Objects.requireNonNullElse(entry.heldBackSince, now);
+        entry.heldBackSince = since;
+        if (now - since < delayNanos) {
+          continue;
+        }
+      }
+      entry.heldBackSince = null;
       if (mark == null || mark.scanNumber == 0 || !mark.describes(entry)) {
         // The first scan withholds nothing, because a previous daemon may have sent these entries
         // to the peers.
@@ -215,6 +239,9 @@ final class MemoryConnectionStore implements ConnectionStore {
    */
   @Override
   public void keepOrphans(Duration youngest, Duration oldest) {
+    if (relayed) {
+      return;
+    }
     long now = clock.getAsLong();
     long ahead =
         ConnectionState.ESTABLISHED.timeoutSeconds(table.timeouts) * 100L * CENTISECOND_NANOS;

@@ -63,6 +63,7 @@ public final class MemoryPlane implements ForwardingPlane, ConnectionSyncPlane {
   private boolean refusesHooks;
   private boolean refusesTables;
   private boolean adopted;
+  private boolean ipvs;
 
   /**
    * Creates an empty plane.
@@ -80,6 +81,16 @@ public final class MemoryPlane implements ForwardingPlane, ConnectionSyncPlane {
 
   // --- what a simulation does to it
   // ---------------------------------------------------------------
+
+  /**
+   * Makes this plane differ from eBPF as the kernel's IPVS does in a move: it forwards only for
+   * local addresses, sends no sync records, resets an unknown connection at once, and reports a new
+   * one late.
+   */
+  public void modelIpvs() {
+    ipvs = true;
+    store.relayed = true;
+  }
 
   /** Processes a client's packet to a service, and returns what happens to it. */
   public MemoryPlaneVerdict packet(
@@ -121,6 +132,9 @@ public final class MemoryPlane implements ForwardingPlane, ConnectionSyncPlane {
   }
 
   private boolean isActive(MemoryVirtualService service) {
+    if (ipvs) {
+      return local.test(service.key.address());
+    }
     return switch (service.applied.features().activation()) {
       case ALWAYS, EXCEPT_FROM_DIRECTORS -> true;
       case BY_ROUTE -> local.test(service.key.address());
@@ -226,6 +240,7 @@ public final class MemoryPlane implements ForwardingPlane, ConnectionSyncPlane {
     forwarder.awaiting = false;
     store =
         new MemoryConnectionStore(connections, services, clock, tableNumbers.nextLong(1, 1L << 62));
+    store.relayed = ipvs;
   }
 
   /** Returns whether {@link #awaitConnections} is on. */
@@ -381,6 +396,9 @@ public final class MemoryPlane implements ForwardingPlane, ConnectionSyncPlane {
    * @param to the recipients, each of which gets the sync record of every new TCP connection
    */
   public void setSyncRecordRecipients(boolean synced, List<Consumer<SyncedConnection>> to) {
+    if (ipvs) {
+      return;
+    }
     forwarder.synced = synced;
     recipients = to;
     store.sendsSyncRecords = !to.isEmpty();

@@ -127,7 +127,11 @@ public record ClusterLayout(
     NO_RECORDS,
 
     /** All directors have the same priority, as in a cluster that tracks a program. */
-    EQUAL_PRIORITIES
+    EQUAL_PRIORITIES,
+    /** The directors forward with the kernel's IPVS. */
+    IPVS,
+    /** Together with {@link #IPVS}, every second director forwards with eBPF. */
+    MIXED_PLANES
   }
 
   public ClusterLayout {
@@ -166,6 +170,11 @@ public record ClusterLayout(
 
   public boolean has(Option option) {
     return options.contains(option);
+  }
+
+  /** Returns whether a director forwards with the kernel's IPVS. */
+  public boolean usesIpvs(int director) {
+    return has(Option.IPVS) && !(has(Option.MIXED_PLANES) && director % 2 == 1);
   }
 
   public boolean usesVrrp() {

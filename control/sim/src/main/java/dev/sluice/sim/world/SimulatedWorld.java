@@ -46,6 +46,9 @@ public final class SimulatedWorld {
     long seed = given == null ? random.nextLong() : scenario.seed();
     this.cluster =
         new SimulatedCluster(files.hosts(scenario), scenario.physics(), network, seed, watchers);
+    cluster.hosts().stream()
+        .filter(host -> layout.usesIpvs(host.index()))
+        .forEach(SimulatedHost::useIpvs);
     this.paths =
         layout.usesVrrp()
             ? new GatewayArpCaches(this, random.split())

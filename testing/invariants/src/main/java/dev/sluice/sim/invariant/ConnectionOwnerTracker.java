@@ -293,7 +293,9 @@ final class ConnectionOwnerTracker extends AbstractChecker implements Simulation
             fault.is(Kind.TRACKED_LINK, owner)
                 || (unrecorded && interrupts.test(fault) && fault.from() > last.since);
     if (scenario.any(
-        last.since, now, fails.and(f -> f.from() - ConnectivityOracle.SCAN < last.established))) {
+        last.since,
+        now,
+        fails.and(f -> f.from() - connectivity.sentAfter(owner) < last.established))) {
       return Excuse.TOO_YOUNG;
     }
     if (scenario.any(last.since - ConnectivityOracle.RECONNECT, now, interrupts)

@@ -30,6 +30,11 @@ final class ConnectivityOracle {
     this.scenario = scenario;
   }
 
+  /** Returns the age at which a connection has been sent. IPVS reports it up to 3 s late. */
+  long sentAfter(int sender) {
+    return SCAN + (scenario.layout().usesIpvs(sender) ? 3 * SimulationTime.SECOND : 0);
+  }
+
   /** Returns whether a fault keeps the sender's connections from reaching the receiver. */
   static boolean stopsSync(Fault fault, int sender, int receiver) {
     if (fault.dropsSync(sender, receiver) || fault.dropsSync(receiver, sender)) {
@@ -85,7 +90,7 @@ final class ConnectivityOracle {
   }
 
   private boolean wasSentBy(int sender, int receiver, long begin, long by, long now) {
-    return by - begin >= SCAN
+    return by - begin >= sentAfter(sender)
         && by - RECONNECT >= FaultScenario.STARTUP_WINDOW_NANOS
         && !scenario.any(by - RECONNECT, by, fault -> stopsSync(fault, sender, receiver))
         && !scenario.any(begin, by, fault -> losesPlane(fault, sender))

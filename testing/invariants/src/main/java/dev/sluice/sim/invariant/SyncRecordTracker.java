@@ -145,6 +145,8 @@ final class SyncRecordTracker extends AbstractChecker implements SimulationWatch
         && layout.given() == null
         && layout.has(Option.CONNECTION_SYNC)
         && !layout.has(Option.NO_RECORDS)
+        && !layout.usesIpvs(from.index())
+        && !layout.usesIpvs(at.index())
         && !connection.isUdp()
         && !layout.has(Option.SCHEDULE_ICMP)
         && layout.siteOf(from.index()).equals(layout.siteOf(at.index()))

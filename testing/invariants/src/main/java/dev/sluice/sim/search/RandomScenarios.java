@@ -12,6 +12,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 
 /**
  * Generates the scenario of a seed: the cluster's layout, the simulated delays and the faults. The
@@ -82,7 +83,15 @@ public final class RandomScenarios {
       return withFilteredProtocol(new RandomScenarios(seed).generateRestart(seed));
     }
     FaultScenario plain = withMissedRollout(new RandomScenarios(seed).generate(seed));
+    if (seed % 8 == 3 && fitsIpvs(plain.layout())) {
+      FaultScenario ipvs = with(Option.IPVS, plain);
+      return withFilteredProtocol(seed % 3 == 0 ? with(Option.MIXED_PLANES, ipvs) : ipvs);
+    }
     return withFilteredProtocol(withSlowWorld(withFilteredRecords(withRedispatch(plain))));
+  }
+
+  private static boolean fitsIpvs(ClusterLayout layout) {
+    return Stream.of(Option.FULL_NAT, Option.SLOPPY_TCP, Option.KUBERNETES).noneMatch(layout::has);
   }
 
   /**
