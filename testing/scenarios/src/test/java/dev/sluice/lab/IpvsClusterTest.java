@@ -8,12 +8,17 @@ import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
+import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,6 +36,7 @@ class IpvsClusterTest {
   private static final String TUNNEL = "192.0.2.102";
   private static final String MARKED = "192.0.2.103";
   private static final String ALL_PORTS = "192.0.2.104";
+  private static final String SYNC_GROUP = "224.0.0.81";
   private static final String GATEWAY = "198.51.100.1";
 
   /** The guest has one processor for all hosts, which a starting daemon keeps busy. */
@@ -53,6 +59,7 @@ class IpvsClusterTest {
 
   private final List<Idle> idle = new ArrayList<>();
   private final List<String> results = new CopyOnWriteArrayList<>();
+  private final AtomicLong longestPauseNanos = new AtomicLong();
   private boolean arrive;
 
   @Test
@@ -65,7 +72,32 @@ class IpvsClusterTest {
         slowReadmeFile(pair).replace("lb_kind", "lb_algo twos\nlb_kind"));
     assertThat(pair.a.runCommand("reload").err()).contains("cannot load the module ip_vs_twos");
     pair.configure(_ -> slowReadmeFile(pair));
+    acceptsNoEntryFromTheNetwork(pair);
     survivesEveryMove(pair);
+
+    Files.writeString(
+        pair.a.configurationFile(),
+        slowReadmeFile(pair) + "global_defs {\n lvs_sync_daemon eth0 inst web\n}\n");
+    pair.a.reload();
+    pair.a.awaitOutput("status", "only one director has lvs_sync_daemon");
+    assertThat(pair.a.runCommand("drain", "director").err()).contains("lvs_sync_daemon");
+  }
+
+  private static void acceptsNoEntryFromTheNetwork(DirectorPair pair) throws IOException {
+    String backup = Layout.MANUAL.b().address();
+    // Another program's membership makes the host accept the group's packets on this device.
+    pair.b.host().ip("address", "add", SYNC_GROUP + "/32", "dev", "eth0", "autojoin");
+    KernelEntries.send(pair.client, "eth0", SYNC_GROUP, 1, 1);
+    KernelEntries.send(pair.client, "eth0", backup, 2, 1);
+    KernelEntries.send(pair.b.host(), "lo", SYNC_GROUP, 3, 1);
+
+    pair.lab.await("the local entry", () -> table(pair.b).contains(KernelEntries.client(3)));
+    assertThat(table(pair.b)).doesNotContain(KernelEntries.client(1), KernelEntries.client(2));
+    pair.b.host().ip("address", "del", SYNC_GROUP + "/32", "dev", "eth0");
+  }
+
+  private static String table(LabDirector director) {
+    return director.host().exec("ipvsadm", "-Lnc");
   }
 
   /** Runs under qemu, as the part pair of packaging/trial/kernel. */
@@ -73,33 +105,40 @@ class IpvsClusterTest {
     Path launcher = lab.folder("bin").resolve("sluice");
     install(launcher, Path.of(System.getProperty("sluice.older")));
     DirectorPair pair = pairWithServers(lab, launcher);
-    pair.configure(_ -> readmeFile(pair));
+    SyncKey.writeTo(Path.of("/etc/sluice/sync.key"));
+    pair.configure(_ -> ClusterPairTest.FILE);
     pair.both().forEach(LabDirector::start);
     pair.awaitOnlyMaster();
-    pair.a.awaitTable();
-    pair.a.awaitRealEverywhere("192.0.2.21", "up");
+    for (LabDirector each : pair.both()) {
+      each.awaitTable();
+      each.awaitRealEverywhere("192.0.2.21", "up");
+    }
+    open(pair, VIP);
     LabThreads arrivals = startArrivals(pair, List.of(VIP));
+
     install(launcher, Requirements.launcher());
-    pair.b.process().terminate(Lab.AWAIT_TIMEOUT);
-    pair.b.start();
+    replaceDaemon(pair.b);
     lab.await(
         "a warning that names the closed port",
         () ->
             pair.b.query("status").get("problems").items().stream()
                 .anyMatch(problem -> problem.get("remedy").text().contains("port 8849")));
-    pair.b.awaitTable();
-    pair.b.awaitRealEverywhere("192.0.2.21", "up");
     assertAllLive(pair, "the backup's upgrade");
-    stop(arrivals);
 
-    // The older master has no link, so its connections end with it.
-    pair.a.process().terminate(Lab.AWAIT_TIMEOUT);
-    pair.b.awaitMaster("web", VIP);
-    open(pair, VIP);
-    pair.a.start();
+    replaceDaemon(pair.a);
     pair.awaitReady();
     assertAllLive(pair, "the master's upgrade");
+    stop(arrivals);
+
     survivesEveryMove(pair);
+  }
+
+  /** Does what a package does after the older daemon has refused to hand over. */
+  private static void replaceDaemon(LabDirector director) {
+    LabProcess older = director.process();
+    director.host().run("sh", "-c", "kill -s RTMIN+3 " + older.pid()).orThrow();
+    director.host().lab().await("the older daemon to end", () -> !older.alive());
+    director.start().awaitTable();
   }
 
   private static void install(Path launcher, Path version) throws IOException {
@@ -142,6 +181,83 @@ class IpvsClusterTest {
     pair.lan.isolate(pair.a.host());
     pair.b.awaitMaster("web", VIP);
     assertAllLive(pair, "a power cut");
+
+    open(pair, VIP);
+    pair.lan.readmit(pair.a.host());
+    pair.awaitReady();
+    assertAllLive(pair, "the end of a split brain");
+  }
+
+  /**
+   * Prints the limits that docs/concepts/ipvs.md states. Runs under qemu, as the part limits of
+   * packaging/trial/kernel.
+   */
+  void measureAPowerCut(Lab lab) throws InterruptedException {
+    DirectorPair pair = pairWithServers(lab, Requirements.launcher());
+    pair.configure(_ -> slowReadmeFile(pair));
+    pair.start();
+    // The counts put the cut at different points of the kernel's cycle.
+    for (int count : List.of(50, 55, 60, 65, 70, 75)) {
+      System.out.printf(
+          "  power cut: the oldest broken connection had %d ms%n", oldestBroken(pair, count));
+    }
+  }
+
+  /** The longest pause of a connection shows how much of sync_wait the final copy needs. */
+  void measureLargeTables(Lab lab) throws IOException {
+    DirectorPair pair = pairWithServers(lab, Requirements.launcher());
+    pair.configure(_ -> slowReadmeFile(pair) + "connection_sync {\n sync_wait 120\n}\n");
+    pair.start();
+    int entries = 0;
+    for (int size : List.of(25_000, 100_000)) {
+      pair.b.process().terminate(Lab.AWAIT_TIMEOUT);
+      KernelEntries.send(pair.a.host(), "lo", SYNC_GROUP, entries, size - entries);
+      entries = size;
+      long start = System.nanoTime();
+      String lines = pair.a.host().exec("wc", "-l", "/proc/net/ip_vs_conn").strip();
+      System.out.printf("  %s in %d ms%n", lines, (System.nanoTime() - start) / 1_000_000);
+      pair.b.start();
+      for (String verb : List.of("drain", "undrain")) {
+        awaitCalm(pair);
+        results.clear();
+        longestPauseNanos.set(0);
+        LabThreads arrivals = startArrivals(pair, List.of(VIP));
+        lab.await("connections before the move", () -> results.size() >= 4);
+        pair.a.runCommand(verb, "director").orThrow();
+        int enough = results.size() + 12;
+        lab.await("connections after the move", () -> results.size() >= enough);
+        List<String> broken = results.stream().filter(result -> !result.isEmpty()).toList();
+        stop(arrivals);
+        System.out.printf(
+            "  %,d entries, %s: the longest pause was %d ms%n",
+            size, verb, longestPauseNanos.get() / 1_000_000);
+        assertThat(broken).isEmpty();
+      }
+    }
+  }
+
+  /** Opens ten connections a second until a power cut, and returns an age in milliseconds. */
+  private static long oldestBroken(DirectorPair pair, int count) throws InterruptedException {
+    awaitCalm(pair);
+    Map<NamedServer.Call, Long> opened = new HashMap<>();
+    for (int i = 0; i < count; i++) {
+      var call = NamedServer.Call.open(pair.client, VIP);
+      assertThat(call.ask()).startsWith("web");
+      opened.put(call, System.nanoTime());
+      LabThreads.pauseUntil(System.nanoTime() + 100_000_000);
+    }
+    pair.lan.isolate(pair.a.host());
+    long cut = System.nanoTime();
+    pair.b.awaitMaster("web", VIP);
+    long oldest = 0;
+    for (var each : opened.entrySet()) {
+      try (var call = each.getKey()) {
+        oldest = call.ask().startsWith("web") ? oldest : Math.max(oldest, cut - each.getValue());
+      }
+    }
+    pair.lan.readmit(pair.a.host());
+    pair.awaitReady();
+    return oldest / 1_000_000;
   }
 
   @Test
@@ -222,6 +338,18 @@ class IpvsClusterTest {
     stop(arrivals);
   }
 
+  /** Waits until both are in sync, and neither holds resets back after an earlier move. */
+  private static void awaitCalm(DirectorPair pair) {
+    Await.until(
+        "a calm pair",
+        Duration.ofMinutes(10),
+        () ->
+            pair.both().stream()
+                .allMatch(each ->
+                    each.isInSync()
+                        && !each.host().exec("nft", "list", "tables").contains("sluice_resets")));
+  }
+
   private static void awaitRoles(LabDirector master, LabDirector backup) {
     master.awaitMaster("web", VIP);
     master.host().lab().await("one master", () -> backup.vrrpState("web").equals("BACKUP"));
@@ -230,17 +358,17 @@ class IpvsClusterTest {
   private static DirectorPair pair(Lab lab, Path launcher) {
     Requirements.tool("ipvsadm", "ipvsadm");
     var pair = new DirectorPair(lab, new LabDirector.Program.Sluice(launcher), Layout.MANUAL);
-    pair.both().forEach(director -> director.options("--plane", "ipvs"));
+    if (!Boolean.getBoolean("sluice.refusesEbpf")) {
+      pair.both().forEach(director -> director.options("--plane", "ipvs"));
+    }
     SyncKey.writeTo(pair.key);
     return pair;
   }
 
-  private static String readmeFile(DirectorPair pair) {
-    return ClusterPairTest.FILE.replace("/etc/sluice/sync.key", pair.key.toString());
-  }
-
   private static String slowReadmeFile(DirectorPair pair) {
-    return readmeFile(pair).replace("virtual_router_id 51", SLOW_ADVERTS);
+    return ClusterPairTest.FILE
+        .replace("/etc/sluice/sync.key", pair.key.toString())
+        .replace("virtual_router_id 51", SLOW_ADVERTS);
   }
 
   private static String allKinds(DirectorPair pair) {
@@ -352,30 +480,39 @@ class IpvsClusterTest {
     arrive = false;
   }
 
-  private static String converse(LabHost client, String vip, long pauseNanos)
-      throws InterruptedException {
+  private String converse(LabHost client, String vip, long pauseNanos) throws InterruptedException {
     try (var call = NamedServer.Call.open(client, vip)) {
-      String server = call.ask();
+      call.socket().setSoTimeout(120_000);
+      String server = askTimed(call);
       for (int i = 0; i < 4; i++) {
         LabThreads.pauseUntil(System.nanoTime() + pauseNanos);
-        String answer = call.ask();
+        String answer = askTimed(call);
         if (!answer.equals(server) || !answer.matches("(web|nat|lb)[12]")) {
           return "%s from port %d: %s, then %s"
               .formatted(vip, call.socket().getLocalPort(), server, answer);
         }
       }
       return "";
-    } catch (LabException e) {
+    } catch (LabException | SocketException e) {
+      if (Thread.interrupted()) {
+        throw new InterruptedException();
+      }
       return String.valueOf(e.getMessage());
     }
+  }
+
+  private String askTimed(NamedServer.Call call) {
+    long start = System.nanoTime();
+    String answer = call.ask();
+    longestPauseNanos.accumulateAndGet(System.nanoTime() - start, Math::max);
+    return answer;
   }
 
   private void awaitCopies(DirectorPair pair, LabDirector at) {
     List<String> ports =
         idle.stream().map(each -> ":" + each.what.replaceAll(".* ", "") + " ").toList();
     pair.lab.await(
-        at + " to know the idle connections",
-        () -> ports.stream().allMatch(at.host().exec("ipvsadm", "-Lnc")::contains));
+        at + " to know the idle connections", () -> ports.stream().allMatch(table(at)::contains));
   }
 
   private void assertAllLive(DirectorPair pair, String event) {

@@ -103,6 +103,9 @@ final class NamedServer implements AutoCloseable {
             new BufferedReader(
                 new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII)));
       } catch (Exception e) {
+        if (e instanceof InterruptedException) {
+          Thread.currentThread().interrupt();
+        }
         throw new LabException("no connection to " + address + ": " + e.getMessage());
       }
     }
