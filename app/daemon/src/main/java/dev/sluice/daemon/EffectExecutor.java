@@ -74,6 +74,7 @@ final class EffectExecutor {
         latestSummary = e.summary();
         publishSummary();
       }
+      // A call to the API of the cloud provider that moves a floating IP between hosts.
       case DirectorEffect.CallProvider e -> subsystems.floating.start(e, subsystems.director::post);
       case DirectorEffect.StoreRevisions e -> subsystems.revisions.store(e.known());
       case DirectorEffect.StoreDrain e -> subsystems.handovers.storeDrain(e.drain());
