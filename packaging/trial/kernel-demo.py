@@ -1,6 +1,6 @@
 """Runs the demo of an installed sluice in the guest of packaging/trial/kernel, and judges its JSON report.
 
-Usage: kernel-demo.py SLUICE
+Usage: kernel-demo.py SLUICE PLANE, where PLANE is the expected data plane, xdp or ipvs
 """
 
 import json
@@ -26,8 +26,7 @@ def main() -> int:
     steps = report["steps"]
     passed = [step["number"] for step in steps if step["passed"]]
     system = platform.freedesktop_os_release()
-    # The kernel of Debian 11 refuses the eBPF programs.
-    plane = "ipvs" if platform.release().startswith("5.10.") else "xdp"
+    plane = sys.argv[2]
     results = [
         check("the report names the kernel", report["kernel"] == platform.release()),
         check("it names the distribution", report["distribution"].startswith(system["ID"])),
