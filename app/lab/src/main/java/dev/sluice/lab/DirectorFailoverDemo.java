@@ -274,8 +274,10 @@ final class DirectorFailoverDemo {
     require(
         !after.perServer().containsKey("web02"),
         () -> "web02 answered although it is dead: %s".formatted(after.perServer()));
-    return "down after %s; %s; answers since then: %s"
-        .formatted(DemoStepRunner.seconds(took), requests, DemoNetwork.shares(after));
+    boolean lucky = ipvs && HttpTrafficProbe.summary(outcomes).failed() == 0;
+    String limit = lucky ? ", although IPVS has no redispatch" : "";
+    return "down after %s; %s%s; answers since then: %s"
+        .formatted(DemoStepRunner.seconds(took), requests, limit, DemoNetwork.shares(after));
   }
 
   private String webReturns(HttpTrafficProbe probe) {
