@@ -58,7 +58,8 @@ final class LoadPrograms {
           System.exit(CANNOT_TELL);
         }
         System.out.println("FAILED  " + subject + ": " + e.getMessage());
-        status = REFUSED;
+        // A kernel without large map values may refuse the programs of a good build, too.
+        status = BpfTableFactory.canUseSingleValues(Map.of()) ? REFUSED : CANNOT_TELL;
       }
     }
     System.exit(status);
