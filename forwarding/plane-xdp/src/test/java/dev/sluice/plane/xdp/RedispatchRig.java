@@ -88,6 +88,8 @@ final class RedispatchRig {
       servers.put(i, new Real(key(i), i, method, 0, 0, Tunnel.ipip(), seen, Exclusion.NONE));
     }
     apply();
+    // With drawn ports, a move would now and then take the slot of the port that it leaves.
+    PortRig.startAtFirstPort(rig.plane);
   }
 
   void serveProxied(int count) {
