@@ -235,7 +235,28 @@ __noinline int migrate_delete_conn(struct flow *flow)
 	return 0;
 }
 
-/* Returns whether the flow's entry already has the copy's local address and port. The caller holds the flow's lock. */
+/*
+ * Returns whether the port's sequence offsets show that the copy is of another connection. A client that reconnects from
+ * the same port keeps its local port, but gets new offsets. Before the server's SYN-ACK they are not final.
+ */
+static __always_inline bool migrate_has_other_offsets(struct flow *flow,
+						      struct migrated_port *port_copy)
+{
+	struct local_port *lport =
+		TABLE_AT(local_ports,
+			 lport_slot(port_copy->conn.real_idx, port_copy->addr_idx,
+				    port_copy->server_port, port_copy->protocol, port_copy->port));
+
+	return lport && READ_ONCE(lport->key) == flow->key && !lport->unconfirmed &&
+	       !(port_copy->delivery_bits & DELIVERY_BIT_UNCONFIRMED) &&
+	       (lport->seq_delta != port_copy->seq_delta ||
+		lport->reply_seq_delta != port_copy->reply_seq_delta);
+}
+
+/*
+ * Returns whether the flow's entry already has the copy's local address and port, with the same offsets. The caller
+ * holds the flow's lock.
+ */
 __noinline int migrate_has_same_lport(struct flow *flow, struct migrated_port *port_copy)
 {
 	struct conn_lport conn_lport;
@@ -245,7 +266,8 @@ __noinline int migrate_has_same_lport(struct flow *flow, struct migrated_port *p
 		return 0;
 	conn_lport = conn_lport_read(ref.conn_lport);
 	return conn_lport.owner_tag == ref.owner_tag && conn_lport.port == port_copy->port &&
-	       (conn_lport.addr_flags & (MAX_LOCAL_ADDRS - 1)) == port_copy->addr_idx;
+	       (conn_lport.addr_flags & (MAX_LOCAL_ADDRS - 1)) == port_copy->addr_idx &&
+	       !migrate_has_other_offsets(flow, port_copy);
 }
 
 /*

@@ -819,6 +819,36 @@ class RecordsTest {
     });
   }
 
+  /**
+   * A client that reconnects from its port keeps its local port, and with a PROXY header it gets
+   * new offsets. The backup has the record of the first connection, or a copy.
+   */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theRecordOfAReusedLocalPortBringsItsOffsets(boolean copied) {
+    run(r -> {
+      List<Real> server = List.of(server(11, ForwardingMethod.FULLNAT, ClientAddress.PROXY_V1));
+      r.apply(table("rr", Persistence.NONE, Features.NONE, server));
+      Opened first = open(r, r.master, 1);
+      var _ = r.share();
+      byte[] _ = r.forward(r.master, r.request(1, ACK, first.synAck().sequence() + 1));
+      if (copied) {
+        copyTable(r);
+      }
+      byte[] _ = r.forward(r.master, first.syn().answer(501, 101, FIN | ACK));
+      r.master.plane.setClock(1000.7);
+      r.backup.plane.setClock(1000.7);
+      r.backup.plane.awaitConnections(true);
+      Opened second = open(r, r.master, 1);
+      assertThat(second.syn().port()).isEqualTo(first.syn().port());
+
+      var _ = r.share();
+
+      Segment ack = r.request(1, ACK, second.synAck().sequence() + 1);
+      assertThat(Segment.of(r.forward(r.backup, ack)).acknowledges()).isEqualTo(501);
+    });
+  }
+
   /** The master has answered the SYN of the client's second connection just before a takeover. */
   @ParameterizedTest
   @CsvSource({
