@@ -220,7 +220,7 @@ static __always_inline int tc_icmp(struct __sk_buff *skb, struct packet *pkt)
 
 /*
  * Counts and traces a packet that is not forwarded. Depending on its verdict, the packet is passed to the kernel,
- * dropped, or replaced by an ICMP error to its sender. `detail` is the MTU for VERDICT_TOO_BIG. Returns the tc action.
+ * dropped, or answered with a reset or an ICMP error. `detail` is the MTU for VERDICT_TOO_BIG. Returns the tc action.
  *
  * It is a global function, so that the verifier checks it once for all verdicts.
  */
@@ -229,6 +229,8 @@ __noinline int tc_finish(struct __sk_buff *skb, __u32 verdict, __u32 detail)
 	pkt_finish(verdict);
 	if (verdict == VERDICT_LOCAL)
 		tc_record_if_needed(skb, false);
+	if (reset_may_be_due(skb, verdict))
+		return tc_send_reset(skb);
 	if (icmp_verdict_needs_error(verdict, detail) && tc_build_icmp_error(skb, verdict, detail))
 		return bpf_redirect(skb->ingress_ifindex, 0);
 	return VERDICT_PASSES(verdict) ? tc_pass_unchanged(skb) : TC_ACT_SHOT;

@@ -14,6 +14,7 @@
  * This is a separate object because the lookup functions need Linux 5.18. On older kernels it is not loaded.
  */
 #include <linux/bpf.h>
+#include <linux/in.h>
 #include <linux/pkt_cls.h>
 #include <bpf/bpf_helpers.h>
 
@@ -21,11 +22,13 @@
 #include "datapath/conn/kernel_conntrack.h"
 
 #define IP_CT_DIR_REPLY 1
+/* The bits of `status` for a translated source and a translated destination. */
+#define IPS_NAT_MASK 0x30
 
-/* libbpf requires a complete type here. No code reads it. */
+/* libbpf finds the field's offset in the running kernel. */
 struct nf_conn {
 	unsigned long status;
-};
+} __attribute__((preserve_access_index));
 
 /*
  * The options of a conntrack lookup, as the kernel defines them since Linux 5.18. Later kernels also accept a longer
@@ -51,8 +54,8 @@ extern struct nf_conn *bpf_skb_ct_lookup(struct __sk_buff *ctx, struct bpf_sock_
 extern void bpf_ct_release(struct nf_conn *connection) __ksym;
 
 /*
- * Sets query->is_reply if conntrack knows the connection and the packet travels in its reply direction. There is one
- * call per family, because the tuple's length must be a constant.
+ * Sets query->result if conntrack knows the connection. There is one call per family, because the tuple's length must be
+ * a constant.
  */
 #define KERNEL_CT_LOOKUP(lookup, ctx, query)                                                    \
 	({                                                                                      \
@@ -65,7 +68,9 @@ extern void bpf_ct_release(struct nf_conn *connection) __ksym;
 			ct_ = lookup(ctx, &(query)->tuple, sizeof((query)->tuple.ipv4), &opts_, \
 				     sizeof(opts_));                                            \
 		if (ct_) {                                                                      \
-			(query)->is_reply = opts_.dir == IP_CT_DIR_REPLY;                       \
+			(query)->result = opts_.dir == IP_CT_DIR_REPLY ? KERNEL_CT_REPLY : 0;   \
+			if (ct_->status & IPS_NAT_MASK && (query)->protocol == IPPROTO_TCP)     \
+				(query)->result |= KERNEL_CT_TRANSLATED;                        \
 			bpf_ct_release(ct_);                                                    \
 		}                                                                               \
 	})

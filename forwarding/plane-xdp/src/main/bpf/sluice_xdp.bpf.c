@@ -177,7 +177,7 @@ static __always_inline int xdp_icmp(struct xdp_md *ctx, struct device *device, s
 
 /*
  * Counts and traces a packet that is not forwarded. Depending on its verdict, the packet is passed to the kernel,
- * dropped, or replaced by an ICMP error to its sender. `detail` is the MTU for VERDICT_TOO_BIG. Returns the XDP action.
+ * dropped, or answered with a reset or an ICMP error. `detail` is the MTU for VERDICT_TOO_BIG. Returns the XDP action.
  *
  * It is a global function, so that the verifier checks it once for all verdicts.
  */
@@ -187,6 +187,8 @@ __noinline int xdp_finish(struct xdp_md *ctx, __u32 verdict, __u32 detail)
 	struct device *device = TABLE_AT(devices, device_idx);
 
 	pkt_finish(verdict);
+	if (device && reset_may_be_due(ctx, verdict))
+		return xdp_send_reset(ctx, device);
 	if (device && icmp_verdict_needs_error(verdict, detail) &&
 	    xdp_build_icmp_error(ctx, verdict, detail))
 		return xdp_forward(device, ctx->ingress_ifindex);

@@ -20,6 +20,7 @@
 #define SLUICE_TC_WRITE_H
 
 #include "../datapath/icmp/icmp_send.h"
+#include "../datapath/packet/reset.h"
 #include "../datapath/packet/route.h"
 #include "../datapath/icmp/tunnel_error.h"
 #include "../datapath/packet/encap.h"
@@ -286,6 +287,20 @@ __noinline int tc_build_icmp_error(struct __sk_buff *skb, __u32 verdict, __u32 d
 	data = CTX_DATA(skb);
 	end = CTX_DATA_END(skb);
 	return icmp_write_error(&spec, data, end);
+}
+
+/* Replaces a segment with its reset, and returns the tc action. The segment passes to the kernel if no reset is due. */
+static __always_inline int tc_send_reset(struct __sk_buff *skb)
+{
+	int length = reset_is_due(skb);
+
+	if (!length)
+		return tc_pass_unchanged(skb);
+	/* The reset has a complete checksum, so the segment's offload must end. */
+	if (bpf_skb_change_tail(skb, length, 0) || (tc_is_offloaded(skb) && !tc_end_offload(skb)))
+		return TC_ACT_SHOT;
+	ctx_pull(skb, RESET6_FRAME_LEN);
+	return reset_write(skb) ? bpf_redirect(skb->ingress_ifindex, 0) : TC_ACT_SHOT;
 }
 
 /*

@@ -18,6 +18,7 @@
 #define SLUICE_XDP_WRITE_H
 
 #include "../datapath/icmp/icmp_send.h"
+#include "../datapath/packet/reset.h"
 #include "../datapath/sync/sync_record.h"
 #include "../datapath/icmp/tunnel_error.h"
 #include "../datapath/packet/encap.h"
@@ -190,6 +191,18 @@ static __always_inline bool xdp_can_tx(struct device *device, __u32 ifindex)
 static __always_inline int xdp_forward(struct device *device, __u32 ifindex)
 {
 	return xdp_can_tx(device, ifindex) ? XDP_TX : bpf_redirect(ifindex, 0);
+}
+
+/* Replaces a segment with its reset, and returns the XDP action. The segment passes to the kernel if no reset is due. */
+static __always_inline int xdp_send_reset(struct xdp_md *ctx, struct device *device)
+{
+	int length = reset_is_due(ctx);
+
+	if (!length)
+		return XDP_PASS;
+	if (bpf_xdp_adjust_tail(ctx, length - CTX_LINEAR_LEN(ctx)) || !reset_write(ctx))
+		return XDP_DROP;
+	return xdp_forward(device, ctx->ingress_ifindex);
 }
 
 /*

@@ -347,7 +347,7 @@ struct service_bucket {
  * expire_nodest_conn decides. With this one, the packets are dropped until the entry expires.
  */
 #define SERVICE_LOST_DROP 0x08
-/* The entry is deleted, so that the kernel resets the client. */
+/* The entry is deleted, so that the client is reset. */
 #define SERVICE_LOST_RESET 0x10
 /* The entry is deleted, and the packet goes to another server as if it opened a connection. */
 #define SERVICE_LOST_RESCHEDULE 0x20
@@ -1514,6 +1514,11 @@ struct trace_buffer {
 #define FEATURE_REDISPATCH 0x400
 /* There are blocked client networks. */
 #define FEATURE_BLOCK_LIST 0x800
+/*
+ * The plane resets unknown connections itself (datapath/packet/reset.h). That is safe if the firewall translates no
+ * addresses, or with FEATURE_KERNEL_CT.
+ */
+#define FEATURE_RESETS 0x2000
 
 /* The features that disable the fast path for all services, because the slow path must see every packet. */
 #define NO_FAST_PATH FEATURE_TRACE

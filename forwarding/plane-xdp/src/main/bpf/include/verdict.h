@@ -25,7 +25,7 @@ enum verdict {
 	VERDICT_OTHER_PROTOCOL = 6,
 	/* No virtual service has this address, port and protocol. */
 	VERDICT_NO_SERVICE = 7,
-	/* A TCP segment is not a SYN and has no connection entry. The host's stack answers with a reset. */
+	/* A TCP segment is not a SYN and has no connection entry. It gets a reset, unless a program here has its connection. */
 	VERDICT_NO_CONNECTION = 8,
 	/* The frame has a VLAN tag. The program on the VLAN device will forward it. */
 	VERDICT_TAGGED = 9,
@@ -71,7 +71,7 @@ enum verdict {
 	VERDICT_BYPASSED = 29,
 	/* An IPsec policy may require encryption, but the packet cannot be passed to the kernel. */
 	VERDICT_IPSEC = 30,
-	/* Conntrack knows the packet as a reply to a connection that was opened from the VIP, so the kernel delivers it. */
+	/* Conntrack translates the packet's connection, or knows it as one from the VIP, so the kernel delivers it. */
 	VERDICT_TRACKED = 31,
 	/* Full NAT has no free local port for this server. */
 	VERDICT_NO_PORT = 32,

@@ -233,14 +233,14 @@ __noinline int ratelimit_admit_service(struct service *service, __u32 service_id
 }
 
 /*
- * Returns whether the kernel's conntrack knows the packet as a reply, or has yet to be queried (kernel_conntrack.h).
- * Only TCP and UDP packets are queried.
+ * Returns whether the kernel's conntrack knows the packet as a reply or translates it, or has yet to be queried
+ * (kernel_conntrack.h). Only TCP and UDP packets are queried.
  */
 static __always_inline bool kernel_ct_may_own(struct conn_request *req)
 {
 	return config.features & FEATURE_KERNEL_CT && (req->event != EV_SYN || req->is_syn_ack) &&
 	       req->event < EV_SCTP && !req->from_icmp &&
-	       kernel_ct_is_reply_or_unknown(req->flow.key);
+	       kernel_ct_has_or_unknown(req->flow.key, KERNEL_CT_REPLY | KERNEL_CT_TRANSLATED);
 }
 
 /*

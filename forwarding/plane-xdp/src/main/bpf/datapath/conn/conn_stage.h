@@ -152,8 +152,8 @@ __noinline int conn_close_for_peers(struct conn_request *req)
  *
  * By default, as in IPVS, the packets are dropped until the entry expires. With expire_nodest_conn the entry is deleted
  * at once, and the packet is treated as if the entry had never existed: a packet that can open a connection gets
- * another server, and any other packet goes to the kernel's stack, which sends a reset. If the service reschedules lost
- * connections, every packet gets another server.
+ * another server, and any other packet gets a reset. If the service reschedules lost connections, every packet gets
+ * another server.
  */
 __noinline int conn_handle_lost_server(struct conn_request *req)
 {
@@ -507,6 +507,18 @@ static __always_inline void conn_request_init(struct conn_request *req, struct p
 }
 
 /*
+ * Returns whether an unknown TCP segment must not be reset, because the firewall translates its connection or conntrack
+ * has yet to be queried. The reply direction alone proves nothing, because conntrack adopts the daemon's probes of idle
+ * clients. conn_admit() has already asked about a segment that may open a connection.
+ */
+__noinline int conn_may_be_translated(struct conn_request *req)
+{
+	return req && !DRY_RUN && config.features & FEATURE_KERNEL_CT &&
+	       req->protocol == IPPROTO_TCP && !conn_event_may_open(req->event) &&
+	       kernel_ct_has_or_unknown(req->flow.key, KERNEL_CT_TRANSLATED);
+}
+
+/*
  * The entry point of the connection stage. Sets pkt->real and pkt->real_idx and returns VERDICT_CONTINUE, or returns
  * the verdict for a packet that is not forwarded.
  */
@@ -525,10 +537,12 @@ static __always_inline __u32 conn_select_real(struct packet *pkt)
 	if (connlog_is_enabled())
 		result = connlog_on_request(pkt->ctx, result);
 	/*
-	 * The entry may still be copied here. VERDICT_CONTENDED drops the packet, so that the kernel does not reset it.
+	 * The entry may still be copied here. VERDICT_CONTENDED drops the packet, so that it is not reset.
 	 */
 	if (result == -VERDICT_NO_CONNECTION && migrate_in_progress())
 		return VERDICT_CONTENDED;
+	if (result == -VERDICT_NO_CONNECTION && conn_may_be_translated(req))
+		return VERDICT_TRACKED;
 	return result < 0 ? verdict_from_error(result) : pkt_set_real(pkt, result);
 }
 

@@ -1,25 +1,25 @@
 /* SPDX-License-Identifier: (BSD-2-Clause OR GPL-2.0) */
 /*
- * kernel_conntrack: asks the kernel's conntrack whether a packet to a VIP is the reply to an outgoing connection.
+ * kernel_conntrack: asks the kernel's conntrack whether a packet to a VIP belongs to a connection of the kernel.
  *
  * A firewall rule may give the servers' own outgoing connections a VIP as their source address. The replies to such a
  * connection are then addressed to the VIP, and can match a service, for example one that covers all ports. Only
  * conntrack can distinguish them from a client's packets, so the slow path queries conntrack before it creates an
- * entry.
+ * entry. It also does so before it resets an unknown connection, which the firewall may be translating for a container.
  *
  * in:       a packet without a connection entry
  * out:      a query for the program in sluice_tracked.bpf.c, which runs it and then restarts the slow path
  * maps:     questions (each CPU's conntrack query and its result)
- * verdicts: tracked: a reply that is left to the kernel
+ * verdicts: tracked: a packet that is left to the kernel
  *
  * A query takes two passes through the slow path:
  *
  *   1. conn_admit() finds no result for the flow, and returns VERDICT_TRACKED. kernel_ct_prepare_query() stores the
  *      packet's addresses and ports, and the hook tail-calls PROGRAM_KERNEL_CT.
- *   2. That program stores the result, and tail-calls the slow path again. A reply then passes to the kernel, and any
- *      other packet may open a connection.
+ *   2. That program stores the result, and tail-calls the slow path again. A packet of the kernel's then passes,
+ *      and any other packet may open a connection or be reset.
  *
- * No query is made unless the firewall has such a rule (FEATURE_KERNEL_CT), and none for a plain SYN, which cannot be a
+ * No query is made unless the firewall has a NAT rule (FEATURE_KERNEL_CT), and none for a plain SYN, which cannot be a
  * reply. The querying program is a separate BPF object, because kernels before 5.18 offer no conntrack lookup. On those
  * kernels it is not loaded.
  */
@@ -29,10 +29,15 @@
 #include "../../include/packet.h"
 #include "../../include/hook.h"
 
-/* A conntrack query and its result. The slow path writes the query, and sluice_tracked.bpf.c writes `is_reply`. */
+/* The bits of a query's result. This one is set if the packet travels in the reply direction of a known connection. */
+#define KERNEL_CT_REPLY 1
+/* The firewall translates the packet's TCP connection. */
+#define KERNEL_CT_TRANSLATED 2
+
+/* A conntrack query and its result. The slow path writes the query, and sluice_tracked.bpf.c writes `result`. */
 struct kernel_ct_query {
 	__u64 flow_key; /* the key of the flow that the query and its result belong to, or 0 if there is no query */
-	__u32 is_reply; /* the result: 1 if conntrack knows the packet as a reply */
+	__u32 result; /* KERNEL_CT_… bits */
 	__u32 tuple_len; /* the size of `tuple` in bytes, which also identifies the address family */
 	struct bpf_sock_tuple tuple;
 	__u32 protocol;
@@ -49,10 +54,10 @@ static __always_inline struct kernel_ct_query *kernel_ct_query_scratch(void)
 }
 
 /*
- * Returns true if conntrack knows the packet as a reply, or if conntrack has yet to be queried. Returns false, and
- * clears the query, if the packet is not a reply.
+ * Returns true if the result has one of the KERNEL_CT_… bits in `wanted`, or if conntrack has yet to be queried.
+ * Otherwise returns false, and clears the query.
  */
-static __always_inline bool kernel_ct_is_reply_or_unknown(__u64 flow_key)
+static __always_inline bool kernel_ct_has_or_unknown(__u64 flow_key, __u32 wanted)
 {
 	struct kernel_ct_query *query = kernel_ct_query_scratch();
 
@@ -60,9 +65,10 @@ static __always_inline bool kernel_ct_is_reply_or_unknown(__u64 flow_key)
 		return false;
 	if (query->flow_key != flow_key)
 		return true;
-	if (!query->is_reply)
-		query->flow_key = 0;
-	return query->is_reply;
+	if (query->result & wanted)
+		return true;
+	query->flow_key = 0;
+	return false;
 }
 
 /*
@@ -80,7 +86,7 @@ static __always_inline bool kernel_ct_prepare_query(struct packet *pkt, __u64 fl
 		return false;
 	}
 	query->flow_key = flow_key;
-	query->is_reply = 0;
+	query->result = 0;
 	query->protocol = pkt->protocol;
 	if (pkt_is_ipv6(pkt)) {
 		query->tuple_len = sizeof(query->tuple.ipv6);

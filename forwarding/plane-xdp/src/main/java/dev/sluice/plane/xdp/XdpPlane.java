@@ -13,6 +13,18 @@ import dev.sluice.linux.netlink.XfrmPolicyReader;
 import dev.sluice.linux.socket.TcpAckProbe;
 import dev.sluice.lvs.ConnectionAttempts;
 import dev.sluice.lvs.DataPlane;
+import dev.sluice.lvs.DataPlane.ApplyResult;
+import dev.sluice.lvs.DataPlane.Connection;
+import dev.sluice.lvs.DataPlane.ExpiredConnections;
+import dev.sluice.lvs.DataPlane.FirewallNat;
+import dev.sluice.lvs.DataPlane.Handshake;
+import dev.sluice.lvs.DataPlane.Handshakes;
+import dev.sluice.lvs.DataPlane.LocalPorts;
+import dev.sluice.lvs.DataPlane.Page;
+import dev.sluice.lvs.DataPlane.ServiceCounters;
+import dev.sluice.lvs.DataPlane.Status;
+import dev.sluice.lvs.DataPlane.TableUse;
+import dev.sluice.lvs.DataPlane.Unsupported;
 import dev.sluice.lvs.EbpfServiceRules;
 import dev.sluice.lvs.LoggedConnection;
 import dev.sluice.lvs.PacketTraceBatch;
@@ -171,7 +183,7 @@ public final class XdpPlane implements DataPlane {
   /** Whether no sweep has published its counts of connection attempts in the current tick. */
   private boolean attemptsLate;
 
-  private FirewallNat firewall = FirewallNat.NONE;
+  private @Nullable FirewallNat firewall;
   private boolean closed;
 
   /**
@@ -845,7 +857,9 @@ public final class XdpPlane implements DataPlane {
     // While the plane waits for a peer's connections, it drops segments that have no entry instead
     // of resetting them. The reply to a probe would be dropped too.
     List<TcpAckProbe> probes = settings.awaitsConnections() ? List.of() : sweep.probeClients();
-    if (devices != null) {
+    if (devices != null && tables.ipsec().rules().isEmpty()) {
+      TcpAckProbe.sendDespiteFirewall(probes);
+    } else if (devices != null) {
       TcpAckProbe.send(probes);
     }
     if (!settings.awaitsConnections()) {
@@ -972,7 +986,7 @@ public final class XdpPlane implements DataPlane {
     }
     firewall = translation;
     tables.setFirewallFeatures(
-        translation.sources() && canQueryConntrack(), translation.destinations());
+        translation, !translation.equals(FirewallNat.NONE) && canQueryConntrack());
   }
 
   private boolean canQueryConntrack() {
@@ -982,7 +996,8 @@ public final class XdpPlane implements DataPlane {
     } catch (BpfException | SyscallException e) {
       LOG.log(
           System.Logger.Level.WARNING,
-          "replies to connections that servers open from a virtual address may go to the wrong server: {0}",
+          "replies to connections that servers open from a virtual address may go to the wrong server,"
+              + " and resets depend on the firewall: {0}",
           BpfCompiler.OF_THIS_BUILD.annotate(
               Diagnosis.of(
                   "this kernel does not let eBPF query conntrack (Linux 5.18 and later do)")));

@@ -193,6 +193,7 @@ public final class Layout {
   public static final int FEATURE_FNAT = 0x200;
   public static final int FEATURE_REDISPATCH = 0x400;
   public static final int FEATURE_BLOCK_LIST = 0x800;
+  public static final int FEATURE_RESETS = 0x2000;
   public static final int NO_FAST_PATH = 16;
   public static final int KNOB_SLOPPY_TCP = 0x1;
   public static final int KNOB_SECURE_TCP = 0x2;

@@ -27,7 +27,8 @@ public enum Verdict {
   /** No virtual service has this address, port and protocol. */
   NO_SERVICE(7, Action.PASS),
   /**
-   * A TCP segment is not a SYN and has no connection entry. The host's stack answers with a reset.
+   * A TCP segment is not a SYN and has no connection entry. It gets a reset, unless a program here
+   * has its connection.
    */
   NO_CONNECTION(8, Action.PASS),
   /** The frame has a VLAN tag. The program on the VLAN device will forward it. */
@@ -101,8 +102,8 @@ public enum Verdict {
   /** An IPsec policy may require encryption, but the packet cannot be passed to the kernel. */
   IPSEC(30, Action.DROP),
   /**
-   * Conntrack knows the packet as a reply to a connection that was opened from the VIP, so the
-   * kernel delivers it.
+   * Conntrack translates the packet's connection, or knows it as one from the VIP, so the kernel
+   * delivers it.
    */
   TRACKED(31, Action.PASS),
   /** Full NAT has no free local port for this server. */

@@ -8,6 +8,7 @@ import dev.sluice.config.FullNatPortRange;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.bpf.Jiffies;
+import dev.sluice.lvs.DataPlane.FirewallNat;
 import dev.sluice.lvs.ServiceTable.MarkRule;
 import dev.sluice.lvs.ServiceTable.Ports;
 import dev.sluice.lvs.ServiceTable.Prefix;
@@ -59,8 +60,7 @@ final class PlaneFeatureWriter {
 
   private final IpsecListWriter ipsec;
   private boolean tracing;
-  private boolean conntrackEnabled;
-  private boolean firewallDnat;
+  private int firewallFeatureBits;
 
   PlaneFeatureWriter(PlaneMaps maps, RealServerRecords realRecords, IpsecListWriter ipsec) {
     this.ipsec = ipsec;
@@ -183,13 +183,14 @@ final class PlaneFeatureWriter {
    * Adapts the programs to the address translation that the host's firewall performs.
    *
    * @param queryConntrack whether the programs ask conntrack about a packet without a connection
-   *     entry, because it may be a reply to a connection that a server has opened from a VIP
-   * @param translatesDestinations whether the firewall may redirect packets for a server on this
-   *     host to another destination, such as a container
+   *     entry, because the firewall may be translating its connection
    */
-  void setFirewallFeatures(boolean queryConntrack, boolean translatesDestinations) {
-    conntrackEnabled = queryConntrack;
-    firewallDnat = translatesDestinations;
+  void setFirewallFeatures(FirewallNat translation, boolean queryConntrack) {
+    boolean mayReset = queryConntrack || translation.equals(FirewallNat.NONE);
+    firewallFeatureBits =
+        (queryConntrack ? Layout.FEATURE_KERNEL_CT : 0)
+            | (translation.destinations() ? Layout.FEATURE_PUBLISHED : 0)
+            | (mayReset ? Layout.FEATURE_RESETS : 0);
     write();
   }
 
@@ -201,8 +202,7 @@ final class PlaneFeatureWriter {
     int bits =
         serviceFeatureBits
             | (tracing ? Layout.FEATURE_TRACE : 0)
-            | (conntrackEnabled ? Layout.FEATURE_KERNEL_CT : 0)
-            | (firewallDnat ? Layout.FEATURE_PUBLISHED : 0)
+            | firewallFeatureBits
             | (ipsec.rules().isEmpty() ? 0 : Layout.FEATURE_IPSEC);
     SharedMemory.putInt(maps.config, Layout.Config.FEATURES, bits);
     realRecords.fastPathEnabled((bits & Layout.NO_FAST_PATH) == 0);

@@ -7,6 +7,7 @@ import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.netlink.XfrmPolicyReader;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.DataPlane.ApplyResult;
+import dev.sluice.lvs.DataPlane.FirewallNat;
 import dev.sluice.lvs.PlaneException;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Access;
@@ -523,8 +524,8 @@ public final class ServiceMapWriter {
    * Adapts the BPF programs to the firewall's address translation; see {@link
    * PlaneFeatureWriter#setFirewallFeatures}.
    */
-  public void setFirewallFeatures(boolean queryConntrack, boolean translatesDestinations) {
-    featureWriter.setFirewallFeatures(queryConntrack, translatesDestinations);
+  public void setFirewallFeatures(FirewallNat translation, boolean queryConntrack) {
+    featureWriter.setFirewallFeatures(translation, queryConntrack);
   }
 
   public IpsecListWriter ipsec() {
