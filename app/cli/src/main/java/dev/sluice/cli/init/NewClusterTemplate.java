@@ -96,10 +96,7 @@ record NewClusterTemplate(
     """
         .formatted(
             firstStep(ipvs),
-            firewall()
-                + (ipvs
-                    ? "   With IPVS, the directors must also accept the service's port from clients.\n"
-                    : ""),
+            firewall(ipvs),
             name.matches("[\\w./-]+") ? name : "'" + name.replace("'", "'\\''") + "'");
   }
 
@@ -189,23 +186,52 @@ record NewClusterTemplate(
     };
   }
 
-  private String firewall() {
+  private String firewall(boolean ipvs) {
     List<String> addresses = directors.stream().map(d -> Addresses.text(d.address)).toList();
-    return """
-       nftables, in the input chain of /etc/nftables.conf (RHEL: /etc/sysconfig/nftables.conf):
-         %1$s saddr { %2$s } meta l4proto 112 accept
-         %1$s saddr { %2$s } tcp dport { 22, 8849 } accept
-         %1$s saddr { %2$s } udp dport 8849 accept
-       firewalld:
-         firewall-cmd --permanent --add-protocol=vrrp
-         firewall-cmd --permanent --add-port=8849/tcp --add-port=8849/udp && firewall-cmd --reload
-       ufw, which before 0.36.2 cannot name VRRP, so this allows all traffic from the directors:
-         for d in %3$s; do ufw allow from $d; done
-    """
-        .formatted(
-            vip.address instanceof Inet4Address ? "ip" : "ip6",
-            list(addresses.stream()),
-            String.join(" ", addresses));
+    String rules =
+        """
+           nftables, in the input chain of /etc/nftables.conf (RHEL: /etc/sysconfig/nftables.conf):
+             %1$s saddr { %2$s } meta l4proto 112 accept
+             %1$s saddr { %2$s } tcp dport { 22, 8849 } accept
+             %1$s saddr { %2$s } udp dport 8849 accept
+           firewalld:
+             firewall-cmd --permanent --add-protocol=vrrp
+             firewall-cmd --permanent --add-port=8849/tcp --add-port=8849/udp && firewall-cmd --reload
+           ufw, which before 0.36.2 cannot name VRRP, so this allows all traffic from the directors:
+             for d in %3$s; do ufw allow from $d; done
+        """
+            .formatted(family(), list(addresses.stream()), String.join(" ", addresses));
+    return ipvs ? rules + firewallForIpvs() : rules;
+  }
+
+  private String firewallForIpvs() {
+    List<String> numbers = ports.stream().map(String::valueOf).toList();
+    String rules =
+        """
+           With IPVS, the clients pass the firewall too, and connection sync passes lo. Add:
+             nftables:  %1$s daddr %2$s tcp dport { %3$s } accept; iif lo accept
+             firewalld: firewall-cmd --permanent --add-port=%4$s/tcp && firewall-cmd --reload
+             ufw:       ufw allow proto tcp to %2$s port %5$s
+        """
+            .formatted(
+                family(),
+                Addresses.text(vip.address),
+                list(numbers.stream()),
+                String.join("/tcp --add-port=", numbers),
+                String.join(",", numbers));
+    String replies =
+        """
+           The servers' replies pass the forward chain. firewalld and ufw drop them unless the
+           file has 'conntrack 1' in a block lvs_settings. For nftables, add to that chain:
+             %s saddr { %s } tcp sport { %s } accept
+        """
+            .formatted(
+                family(), list(servers.stream().map(Addresses::text)), list(numbers.stream()));
+    return method == Method.NAT ? rules + replies : rules;
+  }
+
+  private String family() {
+    return vip.address instanceof Inet4Address ? "ip" : "ip6";
   }
 
   private static String list(Stream<String> words) {

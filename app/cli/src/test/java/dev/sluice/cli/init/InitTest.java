@@ -103,7 +103,7 @@ class InitTest {
                 .diagnostics())
         .allMatch(d -> d.severity() == Diagnostic.Severity.INFO);
     assertThat(pair.remainingSteps(Path.of("x"), true))
-        .contains("paste this into a root shell", "accept the service's port")
+        .contains("paste this into a root shell", "ip daddr 192.0.2.10 tcp dport { 80 } accept")
         .doesNotContain("--drop-refusals");
   }
 
