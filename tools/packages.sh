@@ -22,6 +22,7 @@ dashboard  npm                   npm                   npm
 test       bird2                 bird                  bird
 test       curl                  curl                  curl
 test       ethtool               ethtool               ethtool
+test       iptables              iptables-legacy       iptables-legacy
 test       iputils-ping          iputils               ping
 test       keepalived            keepalived            keepalived
 test       nginx-light           nginx                 nginx
@@ -41,7 +42,6 @@ rest       gdnsd                 -                     gdnsd
 rest       haproxy               haproxy               haproxy
 rest       hcloud-cli            hcloud                hcloud
 rest       iperf3                iperf3                iperf3
-rest       iptables              iptables-legacy       iptables-legacy
 rest       ipvsadm               ipvsadm               ipvsadm
 rest       kmod                  kmod                  modprobe
 rest       libnginx-mod-stream   nginx-mod-stream      /usr/lib*/nginx/modules/ngx_stream_module.so

@@ -34,6 +34,11 @@
       <groupId>dev.sluice</groupId>
       <artifactId>sluice-linux</artifactId>
     </dependency>
+    <dependency>
+      <groupId>dev.sluice</groupId>
+      <artifactId>sluice-lab</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <profiles>

@@ -335,7 +335,7 @@ final class Subsystems {
     DataPlane opened = plane.get();
     if (opened != null) {
       firewall.tick(configuration.get(), director.view(), opened.isBehindFirewall());
-      opened.firewall(firewall.translation());
+      firewall.translation().ifPresent(opened::firewall);
     }
   }
 

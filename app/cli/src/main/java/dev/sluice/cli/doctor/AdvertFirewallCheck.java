@@ -6,8 +6,8 @@ import dev.sluice.api.status.SyncState;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.config.model.vrrp.VrrpInstance;
-import dev.sluice.diagnose.firewall.AdvertDroppingChain;
-import dev.sluice.diagnose.firewall.AdvertDroppingChain.Advert;
+import dev.sluice.diagnose.firewall.DroppingChain;
+import dev.sluice.diagnose.firewall.DroppingChain.Advert;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -40,13 +40,12 @@ public final class AdvertFirewallCheck {
    * @param report the status of the running daemon, which may know of a second master, or null if
    *     no daemon runs
    * @param configuration the configuration, or null if none was named
-   * @param firewall returns the chains that drop an advert, as {@link AdvertDroppingChain#read}
-   *     does
+   * @param firewall returns the chains that drop an advert, as {@link DroppingChain#ofAdverts} does
    */
   public static List<DoctorFinding> examine(
       @Nullable StatusReport report,
       @Nullable Configuration configuration,
-      Function<Advert, @Nullable List<AdvertDroppingChain>> firewall) {
+      Function<Advert, @Nullable List<DroppingChain>> firewall) {
     if (configuration == null || configuration.vrrpInstances().isEmpty()) {
       return List.of();
     }
@@ -68,9 +67,9 @@ public final class AdvertFirewallCheck {
             || report.signs().stream().noneMatch(s -> s.kind() == SymptomKind.ADDRESS_TAKEN);
     for (Advert advert : adverts.keySet()) {
       boolean copied = adverts.getOrDefault(advert, false);
-      List<AdvertDroppingChain> chains = firewall.apply(advert);
+      List<DroppingChain> chains = firewall.apply(advert);
       passes &= chains != null && chains.isEmpty();
-      for (AdvertDroppingChain chain : chains == null ? List.<AdvertDroppingChain>of() : chains) {
+      for (DroppingChain chain : chains == null ? List.<DroppingChain>of() : chains) {
         if (chain.certain() && copied) {
           found.add(replacedByCopies(chain));
         } else if (chain.certain()) {
@@ -82,15 +81,15 @@ public final class AdvertFirewallCheck {
                           ? " drops the other routers' adverts (IP protocol 112), so this router also"
                               + " becomes MASTER"
                           : " drops our adverts (IP protocol 112), so the other routers also become MASTER"),
-                  AdvertDroppingChain.permanentRemedy(List.of(chain))));
+                  DroppingChain.permanentRemedy(List.of(chain))));
         }
       }
       // A rule that only perhaps drops the advert may depend on conntrack. Test again with an
       // advert that belongs to no established flow.
       if (advert.unicast() && chains != null && chains.stream().anyMatch(c -> !c.certain())) {
-        List<AdvertDroppingChain> chainsForNewFlow = firewall.apply(advert.withoutAnswer());
-        for (AdvertDroppingChain chain :
-            chainsForNewFlow == null ? List.<AdvertDroppingChain>of() : chainsForNewFlow) {
+        List<DroppingChain> chainsForNewFlow = firewall.apply(advert.withoutAnswer());
+        for (DroppingChain chain :
+            chainsForNewFlow == null ? List.<DroppingChain>of() : chainsForNewFlow) {
           if (chain.certain() && !chains.contains(chain)) {
             found.add(copied ? replacedByCopies(chain) : establishedOnly(chain, advert));
           }
@@ -145,20 +144,20 @@ public final class AdvertFirewallCheck {
                     >= Math.max(1, instance.transport().unicastPeers().size()));
   }
 
-  private static DoctorFinding replacedByCopies(AdvertDroppingChain chain) {
+  private static DoctorFinding replacedByCopies(DroppingChain chain) {
     return DoctorFinding.warn(
         SUBJECT,
         chain.location()
             + " drops adverts (IP protocol 112), so failover depends on their copies on the sync"
             + " port",
-        AdvertDroppingChain.permanentRemedy(List.of(chain)));
+        DroppingChain.permanentRemedy(List.of(chain)));
   }
 
   /**
    * Reports a firewall that accepts adverts only as established traffic. Such a firewall works
    * while both routers send, which hides the missing rule.
    */
-  private static DoctorFinding establishedOnly(AdvertDroppingChain chain, Advert advert) {
+  private static DoctorFinding establishedOnly(DroppingChain chain, Advert advert) {
     return DoctorFinding.fail(
         SUBJECT,
         "the firewall ("
@@ -167,7 +166,7 @@ public final class AdvertFirewallCheck {
             + (advert.incoming()
                 ? "as BACKUP this router receives no adverts, so it also becomes MASTER"
                 : "as MASTER this router's adverts are dropped, so the others also become MASTER"),
-        AdvertDroppingChain.permanentRemedy(List.of(chain)));
+        DroppingChain.permanentRemedy(List.of(chain)));
   }
 
   private static Advert advert(

@@ -18,7 +18,8 @@ import dev.sluice.cli.doctor.SystemServiceCheck.DaemonReachability;
 import dev.sluice.cli.text.RemedyDeduplicator;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.diagnose.firewall.AdvertDroppingChain;
+import dev.sluice.config.reference.KeywordArticle.Example;
+import dev.sluice.diagnose.firewall.DroppingChain;
 import dev.sluice.diagnose.host.LiveHostNetworkState;
 import dev.sluice.diagnose.otherdaemons.ConflictingDaemonFinder;
 import io.avaje.json.JsonWriter;
@@ -135,7 +136,9 @@ public final class DoctorCommand implements Subcommand {
       findings.addAll(TcProgramOrderCheck.examine(daemon));
       findings.addAll(ClientTrafficCheck.examine(daemon, configuration));
       findings.addAll(
-          AdvertFirewallCheck.examine(daemon, configuration, AdvertDroppingChain::read));
+          AdvertFirewallCheck.examine(
+              daemon, configuration, advert -> DroppingChain.ofAdverts(facts.firewall(), advert)));
+      findings.addAll(SyncFirewallCheck.examine(facts));
       findings.addAll(FullNatCheck.checkLocalAddresses(kernel, configuration));
       if (callsProviders) {
         findings.addAll(FloatingIpCheck.examine(configuration));

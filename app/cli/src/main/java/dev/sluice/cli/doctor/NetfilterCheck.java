@@ -4,7 +4,6 @@ import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.cli.doctor.DoctorFinding.Level;
 import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.forwarding.PlaneWish;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.diagnose.firewall.AuditedService;
@@ -12,16 +11,11 @@ import dev.sluice.diagnose.firewall.FirewallAudit;
 import dev.sluice.diagnose.firewall.FirewallBypass;
 import dev.sluice.diagnose.firewall.FirewallBypass.Kind;
 import dev.sluice.diagnose.firewall.FirewallMarkRule;
-import dev.sluice.diagnose.firewall.FirewallRule;
-import dev.sluice.diagnose.firewall.IneffectiveFirewallRule;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.util.ArrayList;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -29,8 +23,8 @@ import java.util.stream.Collectors;
 
 /**
  * The check of {@code sluice doctor} for what the kernel's IPVS obeys and the eBPF data plane does
- * not: rules that filter, mark or masquerade clients, and the kernel's IPVS settings. With eBPF
- * these are faults. With IPVS, the findings list the lines that would lead to eBPF.
+ * not: rules that may drop, change or mark packets, and the kernel's IPVS settings. With eBPF these
+ * are faults. With IPVS, the findings list the lines that would lead to eBPF.
  */
 final class NetfilterCheck {
   private static final String FIREWALL = "firewall";
@@ -42,7 +36,6 @@ final class NetfilterCheck {
   private final ServicePlan plan;
   private final List<ForwardedService> services;
   private final List<AuditedService> audited;
-  private final List<FirewallRule> rules;
   private final FirewallAudit audit;
   private final List<DoctorFinding> findings = new ArrayList<>();
 
@@ -55,8 +48,8 @@ final class NetfilterCheck {
     services.stream()
         .filter(ForwardedService::byHand)
         .forEach(service -> audited.add(AuditedService.byHand(service.key(), service.servers())));
-    rules = facts.firewall().rules();
-    audit = new FirewallAudit(facts.firewall(), configuration, plan.rules(), facts.kernel());
+    audit =
+        new FirewallAudit(facts.firewall(), configuration, plan.rules(), facts.kernel(), audited);
   }
 
   static List<DoctorFinding> examine(
@@ -74,7 +67,8 @@ final class NetfilterCheck {
   }
 
   private void examineForEbpf() {
-    List<FirewallBypass> bypasses = audit.bypasses(audited);
+    List<FirewallBypass> bypasses =
+        audit.bypasses().stream().filter(b -> b.kind() != Kind.DEFAULT_DENIAL).toList();
     bypasses.stream().limit(MAX_SERVICES_SHOWN).forEach(this::reportBypass);
     if (bypasses.size() > MAX_SERVICES_SHOWN) {
       findings.add(
@@ -83,24 +77,19 @@ final class NetfilterCheck {
               "further services with such rules: " + (bypasses.size() - MAX_SERVICES_SHOWN),
               "fix the services above, and run 'sluice doctor' again"));
     }
-    checkNatRules();
-    String unreadable = facts.firewall().unreadable();
-    if (unreadable != null) {
-      findings.add(
-          DoctorFinding.warn(
-              FIREWALL,
-              "sluice cannot tell whether the firewall applies to the services: " + unreadable,
-              "run as root, with nftables installed"));
+    if (!facts.bpf().conntrack()) {
+      checkSourceNat();
     }
-    if (findings.isEmpty()) {
+    if (findings.isEmpty() && audit.dependence().isEmpty()) {
       boolean filtered = audited.stream().anyMatch(AuditedService::filtersClients);
       findings.add(
           DoctorFinding.ok(
               FIREWALL,
-              "it admits all clients of every service"
-                  + (filtered ? " that has no 'allow' or 'deny' of its own" : "")));
+              audit.bypasses().isEmpty()
+                  ? "it admits all clients of every service"
+                      + (filtered ? " that has no 'allow' or 'deny' of its own" : "")
+                  : "it denies by default and has no rule for any service; eBPF serves their clients all the same"));
     }
-    findings.addAll(masquerades());
     findings.addAll(unmatchedMarks());
     // A file that was not written for keepalived never ran with these values.
     if (configuration.cluster() == null && configuration.kubernetes() == null) {
@@ -111,36 +100,30 @@ final class NetfilterCheck {
   private void reportBypass(FirewallBypass bypass) {
     // While keepalived runs, the rule still protects the service, and a migration would end that.
     boolean exposes = bypass.kind() == Kind.RESTRICTED && !facts.keepalivedProcesses().isEmpty();
+    // IPVS masquerades only with this sysctl, so the servers then certainly rely on the rule.
+    boolean masquerades = bypass.kind() == Kind.MASQUERADED;
+    boolean relied =
+        masquerades && facts.kernel().sysctl("net.ipv4.vs.conntrack").equals(Optional.of("1"));
     findings.add(
         new DoctorFinding(
-                exposes ? Level.FAIL : Level.WARN, FIREWALL, bypass.factWithEbpf(), bypass.remedy())
+                exposes || relied ? Level.FAIL : Level.WARN,
+                masquerades ? "masquerade" : FIREWALL,
+                bypass.factWithEbpf(),
+                bypass.remedy())
             .covering(ProblemCode.FIREWALL_BYPASSED, Addresses.text(bypass.vip())));
   }
 
   private void examineForIpvs(boolean onlyIpvs) {
     var steps = new ArrayList<DoctorFinding>();
-    for (FirewallBypass bypass : audit.bypasses(audited)) {
-      switch (bypass.kind()) {
-        case CLOSED ->
-            findings.add(
-                DoctorFinding.warn(
-                    FIREWALL, bypass.fact(), "accept the service's port in the saved rules"));
-        case RESTRICTED, BY_INTERFACE, BY_PORT, UNKNOWN ->
-            steps.add(DoctorFinding.warn(FIREWALL, bypass.fact(), bypass.replacement()));
-        case REDIRECTED, SSH_BANS -> {}
+    for (FirewallBypass bypass : audit.bypasses()) {
+      if (bypass.kind() == Kind.CLOSED || !bypass.kind().isDependence()) {
+        findings.add(DoctorFinding.warn(FIREWALL, bypass.fact(), bypass.opening()));
+      } else if (audit.mattersToIpvs(bypass) && steps.size() < MAX_SERVICES_SHOWN) {
+        steps.add(DoctorFinding.warn(FIREWALL, bypass.fact(), bypass.replacement()));
       }
     }
     if (onlyIpvs || configuration.global().lvs().lvsPlane() != PlaneWish.AUTO) {
       return;
-    }
-    if (audit.ipvsUsesConntrack()) {
-      for (FirewallAudit.Masquerade masquerade : audit.masquerades(audited)) {
-        steps.add(
-            DoctorFinding.warn(
-                FIREWALL,
-                masquerade.fact(),
-                "write 'lb_kind FNAT' instead of NAT (" + FullNat.CAVEAT + ")"));
-      }
     }
     for (ForwardedService service : services) {
       if (!service.reached()) {
@@ -166,54 +149,29 @@ final class NetfilterCheck {
     }
   }
 
-  /** Reports redirects to a service's port, and source NAT to a VIP on a kernel that is too old. */
-  private void checkNatRules() {
-    Map<InetAddress, Set<Integer>> vips = new LinkedHashMap<>();
-    services.stream()
-        .map(ForwardedService::key)
-        .filter(s -> s.mark() == 0)
-        .forEach(s -> vips.computeIfAbsent(s.address(), _ -> new HashSet<>()).add(s.port()));
-    vips.forEach((vip, ports) -> {
-      for (FirewallRule rule : rules) {
-        IneffectiveFirewallRule.ofRedirect(rule, vip, ports)
-            .or(() ->
-                facts.bpf().conntrack()
-                    ? Optional.empty()
-                    : IneffectiveFirewallRule.ofSourceNat(rule, vip))
-            .ifPresent(r ->
-                findings.add(
-                    DoctorFinding.warn(FIREWALL, r.fact(), r.remedy())
-                        .covering(ProblemCode.FIREWALL_BYPASSED, Addresses.text(vip))));
-      }
-    });
-  }
-
-  private List<DoctorFinding> masquerades() {
-    // IPVS applies the rule only with this sysctl, so the servers then certainly rely on the rule.
-    boolean relied = facts.kernel().sysctl("net.ipv4.vs.conntrack").equals(Optional.of("1"));
-    return audit.masquerades(audited).stream()
-        .limit(MAX_SERVICES_SHOWN)
-        .map(m ->
-            new DoctorFinding(
-                relied ? Level.FAIL : Level.WARN,
-                "masquerade",
-                m.cause()
-                    + " does not hide the clients of "
-                    + m.service().name()
-                    + " from its NAT servers: forwarded packets bypass netfilter, so servers reply"
-                    + " to the client's address and must route through the master",
-                "'lb_kind FNAT' instead of NAT: servers see an address of this director, as with"
-                    + " the rule ("
-                    + FullNat.CAVEAT
-                    + "); or give each server a default route through a VIP; or set 'lvs_plane ipvs'"))
-        .toList();
+  /** Reports source NAT to a VIP, on a kernel that cannot tell the replies from clients. */
+  private void checkSourceNat() {
+    for (InetAddress vip :
+        services.stream()
+            .filter(s -> s.key().mark() == 0)
+            .map(s -> s.key().address())
+            .distinct()
+            .toList()) {
+      facts
+          .firewall()
+          .sourceNatTo(vip)
+          .map(rule ->
+              DoctorFinding.warn(
+                  FIREWALL,
+                  "%s is used for source NAT in %s; replies that arrive at the port of a service may reach the wrong server, because sluice cannot query conntrack before Linux 5.18"
+                      .formatted(Addresses.text(vip), rule),
+                  "use another address of this machine in that rule"))
+          .ifPresent(findings::add);
+    }
   }
 
   private List<FirewallMarkRule> markRules(ForwardedService service) {
-    return rules.stream()
-        .flatMap(rule -> FirewallMarkRule.of(rule).stream())
-        .filter(marking -> marking.mark() == service.key().mark())
-        .toList();
+    return FirewallMarkRule.of(facts.firewall(), service.key());
   }
 
   private List<String> matchLines(ForwardedService service) {
@@ -233,8 +191,8 @@ final class NetfilterCheck {
       List<FirewallMarkRule> markings = markRules(service);
       for (FirewallMarkRule marking : markings) {
         String fact =
-            "%s: '%s' marks packets only after the forwarding plane has seen them, so the service receives none"
-                .formatted(marking.rule().location(), marking.rule().text());
+            marking.cause()
+                + " marks packets only after the forwarding plane has seen them, so the service receives none";
         List<String> lines =
             marking.matches().isEmpty()
                 ? List.of("match … (this rule cannot be fully expressed as a match line)")

@@ -6,16 +6,15 @@ import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.diagnose.firewall.AdvertDroppingChain;
+import dev.sluice.diagnose.firewall.DroppingChain;
 import java.net.InetAddress;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class AdvertFirewallCheckTest {
-  private static final AdvertDroppingChain INPUT =
-      new AdvertDroppingChain("table inet filter, chain input", true, "", "nft insert rule …");
-  private static final AdvertDroppingChain PERHAPS =
-      new AdvertDroppingChain("chain x", false, "", "");
+  private static final DroppingChain INPUT =
+      new DroppingChain("table inet filter, chain input", true, "", "nft insert rule …");
+  private static final DroppingChain PERHAPS = new DroppingChain("chain x", false, "", "");
 
   private static Configuration configuration() {
     return configuration("");
@@ -62,7 +61,7 @@ class AdvertFirewallCheckTest {
 
   @Test
   void aFirewallThatPassesOnePeerOnlyAsEstablishedTrafficFails() {
-    var unsure = new AdvertDroppingChain(INPUT.location(), false, INPUT.proof(), INPUT.remedy());
+    var unsure = new DroppingChain(INPUT.location(), false, INPUT.proof(), INPUT.remedy());
     InetAddress second = InetAddress.ofLiteral("192.0.2.3");
     Configuration unicast = configuration("unicast_peer {\n192.0.2.2\n192.0.2.3\n}");
     assertThat(

@@ -38,7 +38,10 @@ class HostDoctorTest {
   void answersToServersCallsNeedConntrack() {
     var machine = new HealthyHost().file(SERVICE);
     machine.firewall =
-        List.of("*nat", "-A POSTROUTING -s 10.0.0.0/8 -j SNAT --to-source 192.0.2.10");
+        List.of(
+            "*nat",
+            ":POSTROUTING ACCEPT [0:0]",
+            "-A POSTROUTING -s 10.0.0.0/8 -p udp -j SNAT --to-source 192.0.2.10");
     assertThat(machine.complaints()).noneMatch(c -> c.contains("firewall"));
     machine.bpf = new Bpf(true, true, true, "/sys/fs/bpf", true, false, true);
     assertThat(machine.complaints())

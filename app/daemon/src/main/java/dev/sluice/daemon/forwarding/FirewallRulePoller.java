@@ -2,10 +2,11 @@ package dev.sluice.daemon.forwarding;
 
 import dev.sluice.api.problem.Problem;
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.forwarding.PlaneWish;
 import dev.sluice.diagnose.firewall.AuditedService;
 import dev.sluice.diagnose.firewall.Firewall;
 import dev.sluice.diagnose.firewall.FirewallAudit;
-import dev.sluice.diagnose.firewall.FirewallRule;
+import dev.sluice.diagnose.firewall.SetCache;
 import dev.sluice.diagnose.host.LiveHostNetworkState;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.plan.ServicePlan;
@@ -15,6 +16,8 @@ import dev.sluice.lvs.DataPlane.FirewallNat;
 import dev.sluice.lvs.ServiceTable;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the host's firewall, so that {@code sluice status} can report the rules that services
@@ -26,7 +29,8 @@ public final class FirewallRulePoller {
 
   private final BackgroundPoll poll = BackgroundPoll.onNewThreads("sluice-firewall", MINUTE_NANOS);
   private volatile List<Problem> problems = List.of();
-  private volatile FirewallNat translation = FirewallNat.NONE;
+  private volatile @Nullable FirewallNat translation;
+  private volatile SetCache sets = new SetCache(System::nanoTime);
 
   public FirewallRulePoller() {}
 
@@ -47,39 +51,32 @@ public final class FirewallRulePoller {
 
   private void poll(
       Configuration configuration, ServicePlan plan, List<ServiceTable.Service> byHand) {
-    try {
-      Firewall firewall = Firewall.read();
-      if (firewall.isUnknown()) {
-        return; // The last result stays until a poll succeeds.
-      }
-      List<FirewallRule> rules = firewall.rules();
-      translation =
-          new FirewallNat(
-              rules.stream().anyMatch(FirewallRule::changesSource),
-              rules.stream().anyMatch(FirewallRule::changesDestination));
-      if (firewall.isEmpty()) {
-        problems = List.of();
-        return;
-      }
-      var services = new ArrayList<>(AuditedService.of(plan));
-      byHand.forEach(s -> services.add(AuditedService.byHand(s.key(), s.reals())));
-      try (var host = new LiveHostNetworkState()) {
-        var audit = new FirewallAudit(firewall, configuration, plan.rules(), host);
-        problems = FirewallProblems.of(audit.bypasses(services), rules, services);
-      }
+    Firewall firewall = Firewall.read(sets);
+    translation = firewall.translation();
+    if (firewall.isEmpty()) {
+      problems = List.of();
+      return;
+    }
+    var services = new ArrayList<>(AuditedService.of(plan));
+    byHand.forEach(s -> services.add(AuditedService.byHand(s.key(), s.reals())));
+    try (var host = new LiveHostNetworkState()) {
+      var audit = new FirewallAudit(firewall, configuration, plan.rules(), host, services);
+      boolean chosen = configuration.global().lvs().lvsPlane() == PlaneWish.XDP;
+      problems = FirewallProblems.of(audit.bypasses(), chosen);
     } catch (SyscallException _) {
       // The interfaces could not be listed, so the last result stays until the next poll.
     }
   }
 
-  /** Makes the next {@link #tick} poll the rules. */
+  /** Makes the next {@link #tick} poll the rules, and read even their large sets again. */
   public void pollSoon() {
+    sets = new SetCache(System::nanoTime);
     poll.dueAt(System.nanoTime());
   }
 
-  /** Returns which kinds of NAT the firewall did at the last poll. Any thread may call it. */
-  public FirewallNat translation() {
-    return translation;
+  /** Returns which kinds of NAT the firewall did at the last poll, if there was one. */
+  public Optional<FirewallNat> translation() {
+    return Optional.ofNullable(translation);
   }
 
   /** Returns the problems that the last poll found. Any thread may call it. */

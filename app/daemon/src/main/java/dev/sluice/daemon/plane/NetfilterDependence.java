@@ -75,8 +75,9 @@ record NetfilterDependence(
     ServicePlan plan =
         ServicePlan.of(configuration, /* vrrpEnabled= */ true, /* servicesEnabled= */ true);
     try (var host = new LiveHostNetworkState()) {
-      return new FirewallAudit(Firewall.read(), configuration, plan.rules(), host)
-          .dependence(AuditedService.of(plan))
+      return new FirewallAudit(
+              Firewall.read(), configuration, plan.rules(), host, AuditedService.of(plan))
+          .dependence()
           .filter(_ -> IpvsPlaneFactory.unavailableReason().isEmpty());
     }
   }

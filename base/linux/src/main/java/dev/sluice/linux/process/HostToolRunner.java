@@ -27,6 +27,16 @@ public final class HostToolRunner {
   }
 
   static @Nullable List<String> lines(Duration timeout, String... command) {
+    String output = output(timeout, List.of(command), Integer.MAX_VALUE - 1);
+    return output == null ? null : output.lines().toList();
+  }
+
+  /** Like {@link #lines(String...)}, but also returns null if the program prints more bytes. */
+  public static @Nullable String output(List<String> command, int maxBytes) {
+    return output(DEFAULT_TIMEOUT, command, maxBytes);
+  }
+
+  private static @Nullable String output(Duration timeout, List<String> command, int maxBytes) {
     try {
       Process process =
           new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
@@ -41,11 +51,12 @@ public final class HostToolRunner {
                   process.destroyForcibly();
                 }
               });
-      List<String> lines;
-      try (var out = process.inputReader(StandardCharsets.UTF_8)) {
-        lines = out.readAllLines();
+      byte[] bytes;
+      try (var out = process.getInputStream()) {
+        bytes = out.readNBytes(maxBytes + 1);
       }
-      return process.waitFor() == 0 ? lines : null;
+      boolean whole = process.waitFor() == 0 && bytes.length <= maxBytes;
+      return whole ? new String(bytes, StandardCharsets.UTF_8) : null;
     } catch (IOException e) {
       return null;
     } catch (InterruptedException e) {

@@ -1,149 +1,353 @@
 package dev.sluice.diagnose.firewall;
 
-import dev.sluice.diagnose.firewall.RuleEvaluator.Outcome;
-import dev.sluice.diagnose.firewall.RuleEvaluator.Verdict;
+import dev.sluice.diagnose.firewall.Rule.Change;
+import dev.sluice.diagnose.firewall.Rule.Effect;
+import dev.sluice.diagnose.firewall.Rule.Notrack;
+import dev.sluice.diagnose.firewall.Rule.SetMark;
+import dev.sluice.diagnose.firewall.Rule.Step;
+import dev.sluice.diagnose.firewall.Rule.Test;
+import dev.sluice.diagnose.firewall.Rule.Verdict;
+import dev.sluice.diagnose.firewall.Rule.VerdictMap;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
-/** Follows a {@link Packet} from all sources through chains that call each other. */
+/**
+ * Follows a {@link Packet} through the firewall, for all its open addresses at once. Where a test
+ * is uncertain, the packet takes both ways. So an address that is missing from {@link #passed} is
+ * dropped for sure, and one without an {@link Event} passes unchanged for sure. An instance makes
+ * one walk.
+ */
 final class ChainWalk {
-  /** The number of endings from which those with the same outcome are merged. */
-  private static final int MAX_ENDINGS = 256;
+  /** The priority at which conntrack gives a packet its state. */
+  private static final int CONNTRACK = -200;
 
-  private final RuleListing listing;
+  /** Ends a walk through chains that call each other too often. */
+  private static final long MAX_STEPS = 5_000_000;
+
+  /** What has happened to the packet, in the order of the walk. */
+  final List<Event> events = new ArrayList<>();
+
+  /** The addresses that may leave the last chain, in each state. */
+  Map<State, Ranges> passed = Map.of(new State(0L, false), Ranges.ALL);
+
+  /** The addresses whose packets may have been sent to another destination. */
+  Ranges diverted = Ranges.NONE;
+
+  /** The sets of ports that the packet was compared with. */
+  final Set<Ranges> ports = Collections.newSetFromMap(new IdentityHashMap<>());
+
+  /** A measure of the work so far. */
+  long steps;
+
+  private final Firewall firewall;
   private final Packet packet;
-  private final Predicate<String> skipped;
-  private final Map<String, List<Ending>> known = new HashMap<>();
-  private long steps;
+  private final List<String> ownDevices;
+  private Chain base;
+  private Packet seen;
+  private Map<State, Ranges> accepted = Map.of();
 
   /**
-   * One way in which the packet may leave a chain.
+   * What earlier rules have done to a packet that later ones can see.
    *
-   * @param sources the sources whose packets may take this way
-   * @param cause the chain with the rule or the policy that decides
-   * @param certain whether all conditions on this way were understood
-   * @param targeted whether a rule on this way names the packet's destination address or port
+   * @param mark the firewall mark, or null if it is unknown
    */
-  record Ending(Outcome outcome, Ranges sources, String cause, boolean certain, boolean targeted) {}
+  record State(@Nullable Long mark, boolean untracked) {}
+
+  /**
+   * A step that some packets may take.
+   *
+   * @param base the chain that the hook has called
+   * @param certain whether the rule and the rules that lead to it were understood
+   * @param targeted whether the rule itself selects a destination address or port
+   */
+  record Event(
+      Chain base, Rule rule, Step step, Ranges addresses, boolean certain, boolean targeted) {}
 
   /**
    * Prepares a walk.
    *
-   * @param skipped selects rules to leave out, by their text
+   * @param ownDevices the interfaces that never see the packets which arrive on another one
    */
-  ChainWalk(RuleListing listing, Packet packet, Predicate<String> skipped) {
-    this.listing = listing;
+  ChainWalk(Firewall firewall, Packet packet, List<String> ownDevices) {
+    this.firewall = firewall;
     this.packet = packet;
-    this.skipped = skipped;
+    this.ownDevices = ownDevices;
   }
 
-  /** Returns the sources of the endings that meet a condition. */
-  static Ranges sources(List<Ending> endings, Predicate<Ending> which) {
-    return Ranges.union(endings.stream().filter(which).map(Ending::sources).toList());
+  /** Walks through all chains on the packet's path, except those of bridges. */
+  ChainWalk run() {
+    return run(
+        firewall.chains(packet.path(), packet.ipv6()).stream()
+            .filter(chain -> !chain.table().family.equals("bridge"))
+            .toList());
   }
 
-  /** Returns a measure of the work so far: the rules and the address ranges that were visited. */
-  long steps() {
-    return steps;
-  }
-
-  /** Returns the endings of a chain that a hook calls, none of which is a return. */
-  List<Ending> fromHook(NetfilterChain chain) {
-    String policy = listing.location(chain) + ": policy " + (chain.drops() ? "drop" : "accept");
-    Outcome last = chain.drops() ? Outcome.DROPPED : Outcome.ACCEPTED;
-    return through(chain).stream()
-        .map(e ->
-            e.outcome == Outcome.RETURNED ? new Ending(last, e.sources, policy, true, false) : e)
-        .toList();
-  }
-
-  private List<Ending> through(NetfilterChain chain) {
-    String name = chain.table() + " " + chain.name();
-    List<Ending> endings = known.get(name);
-    if (endings == null) {
-      known.put(name, List.of()); // The kernel allows no cycles.
-      endings = merge(walk(chain));
-      known.put(name, endings);
+  /** Walks through these chains, from the states in {@link #passed}. */
+  ChainWalk run(List<Chain> chains) {
+    for (Chain chain : chains) {
+      // The order of chains with the same priority is unknown, and with it the marks that they see.
+      boolean races = chains.stream().anyMatch(other -> setsMarksBeside(other, chain));
+      forgetMarksIf(races);
+      hook(chain);
+      forgetMarksIf(races);
     }
-    return endings;
+    return this;
   }
 
-  private List<Ending> walk(NetfilterChain chain) {
-    var endings = new ArrayList<Ending>();
-    Ranges remaining = Ranges.ALL;
-    Ranges mayHaveReturned = Ranges.NONE;
-    for (String rule : chain.rules()) {
-      steps++;
-      if (remaining.isEmpty() || skipped.test(rule)) {
-        continue;
-      }
-      for (Verdict verdict : RuleEvaluator.evaluate(rule, chain, listing, packet)) {
-        Match match = verdict.match();
-        Ranges hit = remaining.and(match.possible());
-        boolean understood = match.certain().equals(match.possible());
-        // kube-proxy, for example, returns for unmarked packets and masquerades all others.
-        boolean certain = understood && hit.and(mayHaveReturned).isEmpty();
-        if (!understood && verdict.outcome() == Outcome.RETURNED) {
-          mayHaveReturned = mayHaveReturned.or(hit);
-        }
-        // ufw sends some ports straight to its policy, only to keep them out of its log.
-        boolean targeted = verdict.targeted() && !verdict.chain().contains("skip-to-policy");
-        Ranges continuing = Ranges.NONE;
-        for (Ending e : endings(chain, rule, verdict)) {
-          Ranges sources = hit.and(e.sources);
-          if (e.outcome == Outcome.RETURNED && !verdict.leavesChain()) {
-            continuing = continuing.or(e.sources);
-          } else if (!sources.isEmpty()) {
-            endings.add(
-                new Ending(
-                    e.outcome, sources, e.cause, certain && e.certain, targeted || e.targeted));
+  private static boolean setsMarksBeside(Chain other, Chain chain) {
+    return other.priority() == chain.priority()
+        && other.hook().equals(chain.hook())
+        && !(other.table().equals(chain.table()) && other.name().equals(chain.name()))
+        && !other.rules().isEmpty()
+        && other.table().rules().anyMatch(rule -> rule.all(SetMark.class).findAny().isPresent());
+  }
+
+  private void forgetMarksIf(boolean races) {
+    if (races) {
+      Map<State, Ranges> before = passed;
+      passed = new HashMap<>();
+      before.forEach((state, some) -> add(passed, new State(null, state.untracked), some));
+    }
+  }
+
+  /** Returns the addresses whose packets are dropped for sure. */
+  Ranges blocked() {
+    return Ranges.ALL.minus(Ranges.union(passed.values())).minus(diverted);
+  }
+
+  /** Returns whether the walk has been given up, so that its results prove nothing. */
+  boolean isExhausted() {
+    return steps > MAX_STEPS;
+  }
+
+  private void hook(Chain chain) {
+    Match applies = applies(chain);
+    base = chain;
+    seen = applies.equals(Match.YES) ? view(chain) : onOtherDevice(view(chain));
+    accepted = new HashMap<>();
+    Map<State, Ranges> entering = new HashMap<>();
+    passed.forEach((state, some) -> {
+      boolean skips = applies.isNever() || (chain.nat() && state.untracked);
+      add(accepted, state, skips ? some : some.minus(applies.certain()));
+      add(entering, state, skips ? Ranges.NONE : some);
+    });
+    boolean certain = applies.equals(Match.YES);
+    var policy = new Rule(chain.location(), () -> "", List.of());
+    call(chain, entering, certain)
+        .forEach((state, some) -> {
+          add(accepted, state, chain.drops() ? Ranges.NONE : some);
+          if (chain.drops()) {
+            events.add(new Event(chain, policy, Verdict.DROP, some, certain, false));
           }
+        });
+    passed = accepted;
+  }
+
+  private Match applies(Chain chain) {
+    if (chain.nat()) {
+      return packet.test(Field.STATE, -1, Match.of(Field.STATE.of("new")));
+    } else if (!chain.hook().endsWith("gress")) {
+      return chain.table().family.equals("bridge") ? Match.PERHAPS : Match.YES;
+    }
+    // A packet also passes the interfaces below its own, such as the ports of a bond.
+    boolean ingress = chain.hook().equals("ingress");
+    List<String> devices = firewall.devices(chain);
+    Match own =
+        packet.test(
+            ingress ? Field.IN_DEVICE : Field.OUT_DEVICE,
+            -1,
+            Match.of(Ranges.union(devices.stream().map(Field::devices).toList())));
+    boolean elsewhere =
+        !devices.isEmpty()
+            && devices.stream()
+                .allMatch(d -> d.equals("lo") || (ingress && ownDevices.contains(d)));
+    return own.isNever() && !elsewhere ? Match.PERHAPS : own;
+  }
+
+  /** Returns what is known of the packet at a chain's hook. */
+  private Packet view(Chain chain) {
+    return switch (chain.hook()) {
+      case "ingress", "prerouting", "input" -> packet.with(Field.OUT_DEVICE, Ranges.of(0));
+      case "output" -> packet.with(Field.IN_DEVICE, Ranges.of(0));
+      case "postrouting", "egress" -> packet.with(Field.IN_DEVICE, Ranges.ALL);
+      default -> packet;
+    };
+  }
+
+  private static Packet onOtherDevice(Packet packet) {
+    return packet.with(Field.IN_DEVICE, Ranges.ALL).with(Field.OUT_DEVICE, Ranges.ALL);
+  }
+
+  private boolean isBeforeConntrack() {
+    return base.hook().equals("ingress")
+        || base.table().family.equals("bridge")
+        || (base.priority() <= CONNTRACK && base.hook().matches("prerouting|output"));
+  }
+
+  /** Passes packets through a chain, and returns those that come back to its caller. */
+  private Map<State, Ranges> call(Chain chain, Map<State, Ranges> entering, boolean certain) {
+    var run = new Run(chain);
+    Map<State, Ranges> current = entering;
+    for (Rule rule : chain.rules()) {
+      if (current.isEmpty() || isExhausted()) {
+        break;
+      }
+      run.next = new HashMap<>();
+      current.forEach((state, some) -> run.apply(rule, state, some, certain));
+      current = run.next;
+    }
+    current.forEach((state, some) -> add(run.returned, state, some));
+    return run.returned;
+  }
+
+  private static void add(Map<State, Ranges> flow, State state, Ranges some) {
+    if (!some.isEmpty()) {
+      flow.merge(state, some, Ranges::or);
+    }
+  }
+
+  /** One call of a chain. */
+  private final class Run {
+    private final Chain chain;
+    private final Map<State, Ranges> returned = new HashMap<>();
+
+    /** The packets that go on to the next rule. */
+    private Map<State, Ranges> next = new HashMap<>();
+
+    Run(Chain chain) {
+      this.chain = chain;
+    }
+
+    void apply(Rule rule, State entering, Ranges addresses, boolean reachedForSure) {
+      steps += 1 + addresses.bounds().size() / 16;
+      State state = entering;
+      Ranges some = addresses;
+      boolean certain = reachedForSure;
+      boolean targeted = false;
+      var tests = new ArrayList<Test>();
+      for (Step step : rule.steps()) {
+        if (step instanceof Test test) {
+          tests.add(test);
+          targeted |= test.namesDestination();
+          continue;
         }
-        remaining = remaining.minus(match.certain().minus(continuing));
-        steps += remaining.bounds().size() / 64;
+        Match when = matches(tests, state);
+        tests.clear();
+        add(next, state, some.minus(when.certain()));
+        certain &= some.and(when.possible()).equals(some.and(when.certain()));
+        some = some.and(when.possible());
+        if (some.isEmpty()) {
+          return;
+        }
+        state = take(new Event(base, rule, step, some, certain, targeted), state);
+        if (state == null) {
+          return;
+        }
+      }
+      add(next, state, some);
+    }
+
+    /** Takes a step. Returns the state in which the rule goes on, or null if the rule ends. */
+    private @Nullable State take(Event event, State state) {
+      if (event.step instanceof VerdictMap map) {
+        choose(map, event, state);
+        return null;
+      }
+      events.add(event);
+      Ranges some = event.addresses;
+      switch (event.step) {
+        case SetMark set -> {
+          return new State(set.applyTo(state.mark), state.untracked);
+        }
+        case Notrack _ -> {
+          return new State(state.mark, state.untracked || isBeforeConntrack());
+        }
+        case Change(Effect effect, _, _) when effect == Effect.DESTINATION_NAT ->
+            diverted = diverted.or(some);
+        case Change(Effect effect, _, _) -> {
+          add(accepted, state, effect == Effect.REWRITE ? Ranges.NONE : some);
+          return effect == Effect.SOURCE_NAT ? null : state;
+        }
+        case Verdict verdict -> decide(verdict, event, state);
+        case Test _, VerdictMap _ -> add(next, state, some);
+      }
+      return null;
+    }
+
+    private void decide(Verdict verdict, Event event, State state) {
+      Chain called = chain.table().chains.get(verdict.chain());
+      Map<State, Ranges> these = Map.of(state, event.addresses);
+      switch (verdict.kind()) {
+        case DROP -> {}
+        case ACCEPT -> add(accepted, state, event.addresses);
+        case RETURN -> add(returned, state, event.addresses);
+        case JUMP, GOTO -> {
+          if (called == null) {
+            events.add(new Event(base, event.rule, Change.UNKNOWN, event.addresses, false, false));
+          }
+          Map<State, Ranges> to = verdict.kind() == Verdict.Kind.JUMP ? next : returned;
+          (called == null ? these : call(called, these, event.certain))
+              .forEach((after, some) -> add(to, after, some));
+        }
       }
     }
-    endings.add(new Ending(Outcome.RETURNED, remaining, "", true, false));
-    return endings;
+
+    private void choose(VerdictMap map, Event event, State state) {
+      Ranges rest = event.addresses;
+      for (Map.Entry<Step, Test> choice : map.choices().get().entrySet()) {
+        Match when = matches(List.of(choice.getValue()), state);
+        Ranges some = event.addresses.and(when.possible());
+        rest = rest.minus(when.certain());
+        if (!some.isEmpty()) {
+          boolean certain = event.certain && some.minus(when.certain()).isEmpty();
+          boolean targeted = event.targeted || choice.getValue().namesDestination();
+          State after =
+              take(new Event(base, event.rule, choice.getKey(), some, certain, targeted), state);
+          add(next, state, after == null ? Ranges.NONE : some);
+        }
+      }
+      add(next, state, rest);
+    }
   }
 
-  private List<Ending> endings(NetfilterChain from, String rule, Verdict verdict) {
-    Outcome outcome = verdict.outcome();
-    NetfilterChain next = outcome == null ? listing.chain(from.table(), verdict.chain()) : null;
-    if (next != null) {
-      return through(next);
-    }
-    // A target that is not a chain, such as LOG, decides nothing.
-    String cause = listing.location(from) + ": '" + FirewallRule.withoutCounters(rule) + "'";
-    return List.of(
-        new Ending(outcome == null ? Outcome.RETURNED : outcome, Ranges.ALL, cause, true, false));
-  }
-
-  /** Keeps a long list of bans from being repeated in every calling chain. */
-  private static List<Ending> merge(List<Ending> endings) {
-    if (endings.size() < MAX_ENDINGS) {
-      return endings;
-    }
-    var merged = new ArrayList<Ending>();
-    for (Ending first : endings) {
-      Predicate<Ending> alike =
-          e ->
-              e.outcome == first.outcome
-                  && e.certain == first.certain
-                  && e.targeted == first.targeted;
-      if (merged.stream().noneMatch(alike)) {
-        merged.add(
-            new Ending(
-                first.outcome,
-                sources(endings, alike),
-                first.cause,
-                first.certain,
-                first.targeted));
+  /** Evaluates tests. A named set comes last, so that it is read only if the rest can match. */
+  private Match matches(List<Test> tests, State state) {
+    Match all = Match.YES;
+    for (boolean named : new boolean[] {false, true}) {
+      for (Test test : tests) {
+        if (test.named() == named && !all.isNever()) {
+          List<Match> rows = test.rows().get().stream().map(r -> matches(test, r, state)).toList();
+          all = all.and(test.negated() ? Match.any(rows).not() : Match.any(rows));
+          steps += rows.size() / 16;
+        }
       }
     }
-    return merged;
+    return all;
+  }
+
+  private Match matches(Test test, List<Match> row, State state) {
+    Match all = Match.YES;
+    for (int i = 0; i < row.size(); i++) {
+      Field field = test.fields().get(i);
+      Packet now = seen;
+      if (field == Field.MARK) {
+        now = seen.with(field, state.mark == null ? null : Ranges.of(state.mark));
+      } else if ((field == Field.STATE || field == Field.STATUS) && isBeforeConntrack()) {
+        now = seen.with(field, Ranges.ALL);
+      } else if ((field == Field.STATE || field == Field.STATUS) && state.untracked) {
+        now = seen.with(field, field == Field.STATE ? field.of("untracked") : Ranges.ALL);
+      } else if (field.name().endsWith("_PORT")) {
+        ports.add(row.get(i).certain());
+        ports.add(row.get(i).possible());
+      }
+      all = all.and(now.test(field, test.mask(), row.get(i)));
+    }
+    return all;
   }
 }

@@ -1,153 +1,171 @@
 package dev.sluice.diagnose.firewall;
 
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.diagnose.firewall.Chain.Table;
+import dev.sluice.diagnose.firewall.Rule.Change;
+import dev.sluice.diagnose.firewall.Rule.Effect;
+import dev.sluice.diagnose.firewall.Rule.Step;
+import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.netlink.NetfilterHook;
 import dev.sluice.linux.process.HostToolRunner;
+import dev.sluice.lvs.DataPlane.FirewallNat;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.math.BigInteger;
+import java.net.Inet6Address;
+import java.net.InetAddress;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A snapshot of the host's netfilter rules: those of nftables and of both kinds of iptables, which
- * is also where ufw and firewalld put theirs. It is not thread-safe.
+ * is also where ufw and firewalld put theirs. The kernel says which tables have rules, and each of
+ * them that no tool can list makes the snapshot {@link #unreadable}. Sets and the rules' texts are
+ * read later, so the snapshot must stay in its network namespace. It is not thread-safe.
  */
 public final class Firewall {
-  /** How nft(8) prints a match or a target of iptables(8) that it cannot decode. */
-  private static final Pattern UNDECODED = Pattern.compile("(^|\\s)(xt (match|target) |# )");
+  /** The longest listing that is read, which bounds the daemon's memory. */
+  private static final int MAX_LISTING_BYTES = 4 << 20;
 
-  private final List<RuleListing> listings = new ArrayList<>();
+  private final List<Table> tables = new ArrayList<>();
+  private List<NetfilterHook> hooks = List.of();
   private @Nullable String unreadable;
-  private boolean hasTools = true;
+  private boolean hidesNat;
+
+  /** Runs a program, and returns its output, or null if it is missing or fails. */
+  interface Tools {
+    @Nullable String run(List<String> command);
+  }
+
+  /**
+   * A rule that sends connections to another address or port.
+   *
+   * @param receiver the new destination, such as {@code 10.0.0.11:80}; empty for this host
+   * @param port the destination port afterward
+   */
+  public record Diversion(String location, String receiver, int port) {}
 
   private Firewall() {}
 
-  /**
-   * Reads the rules of the calling thread's network namespace. The call runs the tools that list
-   * them, which takes some milliseconds, or seconds with very large sets.
-   */
+  /** Reads the rules of the calling thread's network namespace, which takes some milliseconds. */
   public static Firewall read() {
-    return read(
-        command -> HostToolRunner.lines(command.split(" ", -1)),
-        Firewall::isInstalled,
-        Firewall::hasLegacyTables);
+    return read(new SetCache(System::nanoTime));
   }
 
-  /**
-   * Reads the rules through the given functions.
-   *
-   * @param run returns the output of a command, or null if it fails
-   * @param hasLegacyTables tests {@code ip} or {@code ip6} for tables of iptables-legacy
-   */
-  static Firewall read(
-      Function<String, @Nullable List<String>> run,
-      Predicate<String> isInstalled,
-      Predicate<String> hasLegacyTables) {
+  /** Like {@link #read()}, with the summaries of large sets from earlier calls. */
+  public static Firewall read(SetCache sets) {
+    return read(command -> HostToolRunner.output(command, MAX_LISTING_BYTES), sets);
+  }
+
+  static Firewall read(Tools tools, SetCache sets) {
     var firewall = new Firewall();
-    Function<String, @Nullable List<String>> ipsets = name -> run.apply("ipset save " + name);
-    List<String> nft = run.apply("nft --numeric list ruleset");
-    Set<String> undecoded = nft == null ? Set.of() : undecodedTables(nft);
-    Set<String> replaced = new HashSet<>();
-    for (String ip : List.of("ip", "ip6")) {
-      String tool = ip + "tables";
-      if (nft == null || undecoded.stream().anyMatch(table -> table.startsWith(ip + " "))) {
-        List<String> saved = run.apply(tool + "-nft-save");
-        if (saved != null) {
-          List<String> needed =
-              tables(saved, name -> nft == null || undecoded.contains(ip + " " + name));
-          needed.stream()
-              .filter(line -> line.startsWith("*"))
-              .forEach(line -> replaced.add(ip + " " + line.substring(1)));
-          firewall.listings.add(new RuleListing(tool, needed, ipsets));
-        }
-      }
-      if (hasLegacyTables.test(ip)) {
-        // A host with only the legacy kind has no other name for it than iptables.
-        String legacy = isInstalled.test(tool + "-legacy-save") ? tool + "-legacy" : tool;
-        List<String> saved = run.apply(legacy + "-save");
-        if (saved == null) {
-          firewall.unreadable = "'" + tool + "-legacy-save' is missing or fails";
-        } else {
-          firewall.listings.add(new RuleListing(legacy, saved, ipsets));
-        }
-      }
-    }
-    if (nft != null) {
-      firewall.listings.addFirst(
-          new RuleListing("", tables(nft, name -> !replaced.contains(name)), ipsets));
-    } else if (isInstalled.test("nft")) {
-      firewall.unreadable = "'nft list ruleset' fails, or takes more than 5 s";
-    } else if (firewall.listings.isEmpty() && firewall.unreadable == null) {
-      firewall.unreadable = "neither nft nor iptables-save is installed and permitted";
-      firewall.hasTools = false;
+    sets.expire();
+    try {
+      firewall.hooks = NetfilterHook.withRules();
+      firewall.readTables(tools, sets);
+    } catch (SyscallException | IOException _) {
+      firewall.unreadable = "the kernel does not list its tables, which needs root";
+      firewall.hidesNat = true;
+    } catch (RuntimeException _) {
+      firewall.unreadable = "the listing of its rules has an unknown form";
+      firewall.hidesNat = true;
     }
     return firewall;
   }
 
-  /** Returns the tables of an nft listing that have rules which only iptables-save shows fully. */
-  private static Set<String> undecodedTables(List<String> nft) {
-    Set<String> found = new HashSet<>();
-    String table = "";
-    for (String line : nft) {
-      table = Objects.requireNonNullElse(tableStartedBy(line), table);
-      if (!line.startsWith("#") && UNDECODED.matcher(line).find()) {
-        found.add(table);
+  private void readTables(Tools tools, SetCache sets) throws IOException {
+    List<NetfilterHook> foreign =
+        hooks.stream()
+            .filter(hook -> !hook.family().equals("arp") && !hook.table().startsWith("sluice_"))
+            .toList();
+    var nft = new NftParser(tools, sets);
+    if (foreign.stream().anyMatch(hook -> !hook.legacy())) {
+      tables.addAll(nft.read());
+    }
+    for (String family : List.of("ip", "ip6")) {
+      String tool = family + "tables";
+      List<NetfilterHook> own = foreign.stream().filter(h -> h.family().equals(family)).toList();
+      if (!nft.undecoded.isEmpty() || own.stream().anyMatch(h -> !h.legacy() && !isRead(h))) {
+        // RHEL has only the program of the second form.
+        String saved = tools.run(List.of(tool + "-nft-save"));
+        saved = saved != null ? saved : tools.run(List.of("xtables-nft-multi", tool + "-save"));
+        parse(tool, saved, tools, sets).forEach(table -> decode(table, nft.undecoded));
+      }
+      if (own.stream().anyMatch(NetfilterHook::legacy)) {
+        String saved = tools.run(List.of(tool + "-legacy-save"));
+        tables.addAll(parse(tool + "-legacy", saved, tools, sets));
       }
     }
-    return found;
-  }
-
-  /** Returns the lines of the selected tables. */
-  private static List<String> tables(List<String> lines, Predicate<String> selected) {
-    var kept = new ArrayList<String>();
-    boolean keep = false;
-    for (String line : lines) {
-      String table = tableStartedBy(line);
-      keep = table == null ? keep : selected.test(table);
-      if (keep) {
-        kept.add(line);
+    tables.removeIf(table -> foreign.stream().noneMatch(hook -> isOf(hook, table)));
+    // A table that has been deleted meanwhile is not missing.
+    List<NetfilterHook> missing = foreign.stream().filter(hook -> !isRead(hook)).toList();
+    for (NetfilterHook hook : missing.isEmpty() ? missing : NetfilterHook.withRules()) {
+      if (missing.contains(hook)) {
+        String tool = hook.legacy() ? hook.family() + "tables-legacy-save" : "nft";
+        hidesNat |= hook.nat();
+        unreadable =
+            "table %s %s may have rules, and %s is missing, fails, or lists too much for 5 s and 4 MB"
+                .formatted(hook.family(), hook.table(), tool);
       }
     }
-    return kept;
   }
 
-  private static @Nullable String tableStartedBy(String line) {
-    if (line.startsWith("table ") && line.contains(" {")) {
-      return line.substring("table ".length(), line.indexOf(" {"));
+  private static List<Table> parse(String tool, @Nullable String saved, Tools tools, SetCache s) {
+    return new IptablesParser(tool, tools, s).parse(Objects.requireNonNullElse(saved, ""));
+  }
+
+  private static boolean isOf(NetfilterHook hook, Table table) {
+    return table.family.equals(hook.family())
+        && table.name.equals(hook.table())
+        && table.tool.endsWith("-legacy") == hook.legacy();
+  }
+
+  private boolean isRead(NetfilterHook hook) {
+    return tables.stream()
+        .anyMatch(t -> isOf(hook, t) && (hook.legacy() || t.chains.containsKey(hook.chain())));
+  }
+
+  /**
+   * Takes from a table of iptables-nft what nft has not listed. iptables-save leaves out the parts
+   * that it does not know, so a rule that nft has decoded keeps that form.
+   */
+  private void decode(Table saved, Set<Rule> undecoded) {
+    Table listed =
+        tables.stream()
+            .filter(t -> t.isNft() && t.family.equals(saved.family) && t.name.equals(saved.name))
+            .findFirst()
+            .orElse(null);
+    if (listed == null) {
+      tables.add(saved);
+      return;
     }
-    return line.startsWith("*") ? line.substring(1) : null;
-  }
-
-  private static boolean isInstalled(String program) {
-    return Stream.of(Objects.requireNonNullElse(System.getenv("PATH"), "").split(":", -1))
-        .anyMatch(directory -> Files.isExecutable(Path.of(directory, program)));
-  }
-
-  private static boolean hasLegacyTables(String ip) {
-    try {
-      return !Files.readString(Path.of("/proc/thread-self/net/" + ip + "_tables_names")).isBlank();
-    } catch (IOException _) {
-      return false;
+    listed.tool = listed.rules().anyMatch(undecoded::contains) ? saved.tool : listed.tool;
+    for (Chain chain : listed.isNft() ? List.<Chain>of() : listed.chains.values()) {
+      Chain twin = saved.chains.get(chain.name());
+      List<Rule> rules = chain.rules();
+      for (int i = 0;
+          twin != null && twin.rules().size() == rules.size() && i < rules.size();
+          i++) {
+        Rule rule = twin.rules().get(i);
+        List<Step> steps = undecoded.contains(rules.get(i)) ? rule.steps() : rules.get(i).steps();
+        rules.set(i, new Rule(rule.location(), rule.text(), steps));
+      }
     }
   }
 
-  /** Returns a firewall that consists of one listing of nft(8) or iptables-save(8). */
+  /** Returns a firewall that consists of one listing of iptables-save(8). */
   public static Firewall parse(List<String> lines) {
     var firewall = new Firewall();
-    boolean iptables = lines.stream().anyMatch(line -> line.startsWith("*"));
-    firewall.listings.add(new RuleListing(iptables ? "iptables" : "", lines, _ -> null));
+    String saved = String.join("\n", lines);
+    firewall.tables.addAll(parse("iptables", saved, _ -> null, new SetCache(System::nanoTime)));
     return firewall;
-  }
-
-  List<RuleListing> listings() {
-    return listings;
   }
 
   /** Returns why some or all rules could not be read, or null if all were read. */
@@ -155,28 +173,76 @@ public final class Firewall {
     return unreadable;
   }
 
-  /** Returns whether a tool for netfilter is installed. A host without one hardly has rules. */
-  boolean hasTools() {
-    return hasTools;
-  }
-
-  /** Returns whether the installed tools have failed, so that nothing is known about the rules. */
-  public boolean isUnknown() {
-    return unreadable != null && hasTools && isEmpty();
-  }
-
-  /** Returns whether there are no chains, apart from those of sluice. */
+  /** Returns whether there are no rules, apart from those of sluice. */
   public boolean isEmpty() {
-    return listings.stream().allMatch(RuleListing::isEmpty);
+    return tables.isEmpty() && unreadable == null;
   }
 
-  /** Returns the lines of all listings. */
-  Stream<String> lines() {
-    return listings.stream().flatMap(listing -> listing.lines().stream());
+  /** Returns the rules that can apply to one IP version. */
+  Stream<Rule> rules(boolean ipv6) {
+    return tables.stream().filter(table -> table.sees(ipv6)).flatMap(Table::rules);
   }
 
-  /** Returns the rules that name an address, set a mark or do NAT. */
-  public List<FirewallRule> rules() {
-    return listings.stream().flatMap(l -> FirewallRuleReader.parse(l.lines()).stream()).toList();
+  /** Returns the chains that the hooks call for a packet, in their order. */
+  List<Chain> chains(Packet.Path path, boolean ipv6) {
+    return tables.stream()
+        .filter(table -> table.sees(ipv6))
+        .flatMap(table -> table.chains.values().stream())
+        .filter(chain -> path.position(chain) >= 0)
+        .sorted(Comparator.comparingInt(path::position).thenComparingInt(Chain::priority))
+        .toList();
+  }
+
+  /** Returns the interfaces of a chain at the hook ingress or egress, or none if unknown. */
+  List<String> devices(Chain chain) {
+    return hooks.stream()
+        .filter(hook -> isOf(hook, chain.table()) && hook.chain().equals(chain.name()))
+        .flatMap(hook -> hook.devices().stream())
+        .toList();
+  }
+
+  /** Returns the kinds of NAT that the firewall does, or may do in a table that is unreadable. */
+  public FirewallNat translation() {
+    Set<Effect> effects =
+        tables.stream()
+            .flatMap(Table::rules)
+            .flatMap(rule -> rule.all(Change.class))
+            .map(Change::effect)
+            .collect(Collectors.toSet());
+    boolean unknown =
+        hidesNat
+            || tables.stream()
+                .filter(table -> table.chains.values().stream().anyMatch(Chain::nat))
+                .flatMap(Table::rules)
+                .anyMatch(rule -> rule.steps().contains(Change.UNKNOWN));
+    return new FirewallNat(
+        unknown || effects.contains(Effect.SOURCE_NAT),
+        unknown || effects.contains(Effect.DESTINATION_NAT));
+  }
+
+  /** Names a rule that gives outgoing connections this address as their source. */
+  public Optional<String> sourceNatTo(InetAddress address) {
+    Predicate<Change> gives =
+        c -> c.effect() == Effect.SOURCE_NAT && c.address().equals(Ranges.of(address));
+    return rules(address instanceof Inet6Address)
+        .filter(rule -> rule.all(Change.class).anyMatch(gives))
+        .findFirst()
+        .map(Rule::cause);
+  }
+
+  /** Returns the rule that sends TCP connections for this host's address and port elsewhere. */
+  public Optional<Diversion> diversion(InetAddress address, int port) {
+    Packet packet = Packet.opening(Packet.Path.INPUT, Protocol.TCP.number(), address, port);
+    for (ChainWalk.Event event : new ChainWalk(this, packet, List.of()).run().events) {
+      if (event.step() instanceof Change(Effect effect, Ranges to, Ranges ports)
+          && effect == Effect.DESTINATION_NAT) {
+        int next = ports.size().equals(BigInteger.ONE) ? ports.first().intValue() : port;
+        String host = to.equals(Ranges.ALL) ? "" : to.prefixes(packet.ipv6(), 1).getFirst();
+        String receiver = packet.ipv6() ? "[" + host + "]:" + next : host + ":" + next;
+        return Optional.of(
+            new Diversion(event.rule().location(), host.isEmpty() ? "" : receiver, next));
+      }
+    }
+    return Optional.empty();
   }
 }

@@ -1,81 +1,81 @@
 package dev.sluice.diagnose.firewall;
 
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.LvsSetting;
-import dev.sluice.diagnose.firewall.ChainWalk.Ending;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.diagnose.firewall.AuditedService.Server;
+import dev.sluice.diagnose.firewall.ChainWalk.Event;
+import dev.sluice.diagnose.firewall.ChainWalk.State;
+import dev.sluice.diagnose.firewall.ClientPaths.Leg;
 import dev.sluice.diagnose.firewall.ClientPaths.Target;
+import dev.sluice.diagnose.firewall.DroppingChain.Opening;
 import dev.sluice.diagnose.firewall.FirewallBypass.Kind;
-import dev.sluice.diagnose.firewall.RuleEvaluator.Outcome;
+import dev.sluice.diagnose.firewall.Packet.Path;
+import dev.sluice.diagnose.firewall.Packet.Phase;
+import dev.sluice.diagnose.firewall.Rule.Change;
+import dev.sluice.diagnose.firewall.Rule.Effect;
+import dev.sluice.diagnose.firewall.Rule.SetMark;
+import dev.sluice.diagnose.firewall.Rule.Verdict;
 import dev.sluice.diagnose.host.HostFaultRules;
 import dev.sluice.diagnose.host.HostNetworkState;
 import dev.sluice.lvs.ServiceTable.MarkRule;
-import dev.sluice.lvs.ServiceTable.RealKey;
 import java.math.BigInteger;
 import java.net.Inet6Address;
-import java.net.InetSocketAddress;
-import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Predicate;
-import java.util.regex.Pattern;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out what the firewall does with a new connection to each service. The kernel's IPVS obeys
- * the firewall, and the eBPF data plane bypasses it, so the result shows whether the two differ on
- * this host. An instance serves one evaluation on one thread.
+ * Tries to prove that the firewall leaves the packets of each service alone, at every hook that
+ * they would pass with the kernel's IPVS. The eBPF data plane bypasses the firewall, so whatever is
+ * not proved is a finding. An instance makes one evaluation on one thread.
  */
 public final class FirewallAudit {
   /** Limits an audit of very many services and rules to some seconds. */
-  private static final long MAX_STEPS = 2_000_000;
+  private static final long MAX_STEPS = 10_000_000;
 
   private static final int MAX_LINES = 16;
 
-  /** The names that fail2ban gives to the chains and sets of its SSH jails. */
-  private static final Pattern SSH_BAN = Pattern.compile("(?:f2b|fail2ban|addr6?-set)-ssh");
-
-  private static final Pattern SETS_MARK = Pattern.compile("mark set |-j (CONN)?MARK ");
-  private static final Pattern NAMES_INTERFACE =
-      Pattern.compile("(?:\\biif(?:name)?|-i) (?!(?:!= )?\"?lo\\b)|hook ingress");
-
   private final Firewall firewall;
-  private final Configuration configuration;
   private final List<MarkRule> markRules;
-  private final HostNetworkState host;
+  private final List<AuditedService> services;
   private final ClientPaths paths;
-  private final boolean setsMarks;
-  private final boolean namesInterfaces;
-  private final boolean hasSshBans;
+  private final boolean routesByMark;
+  private final boolean hasBridge;
+
+  /**
+   * Whether IPVS keeps its packets in conntrack after it has forwarded them, or null if unknown.
+   */
+  private final @Nullable Boolean tracksForwarded;
+
+  private final Map<List<?>, List<Chain>> chains = new HashMap<>();
+  private final Map<List<?>, FirewallBypass> found = new LinkedHashMap<>();
+
+  /**
+   * The legs that admit all clients, each alone, with its service, and with its target and port.
+   */
+  private final Set<List<?>> open = new HashSet<>();
+
+  /** The legs that a default denial closes, each with its target and port. */
+  private final Map<List<?>, FirewallBypass> closed = new LinkedHashMap<>();
+
+  private boolean hasRuleForService;
   private long steps;
 
-  /** A source NAT rule that hides the clients of a service from one of its NAT servers. */
-  public record Masquerade(AuditedService service, String cause) {
-    /** Says what the firewall does, and names the rule. */
-    public String fact() {
-      return "the firewall masquerades the clients of " + service.name() + " (" + cause + ")";
-    }
-  }
-
   /**
-   * What the input path does with one packet from all sources.
-   *
-   * @param blocked the sources that are dropped for sure
-   */
-  private record Passage(List<Ending> endings, Ranges blocked) {
-    Optional<Ending> first(Outcome outcome, Ranges clients) {
-      return all(outcome, clients).stream().findFirst();
-    }
-
-    List<Ending> all(Outcome outcome, Ranges clients) {
-      return endings.stream()
-          .filter(e -> e.outcome() == outcome && !e.sources().and(clients).isEmpty())
-          .toList();
-    }
-  }
-
-  /**
-   * Prepares an audit.
+   * Audits the services.
    *
    * @param markRules the configuration's {@code match} lines
    */
@@ -83,236 +83,388 @@ public final class FirewallAudit {
       Firewall firewall,
       Configuration configuration,
       List<MarkRule> markRules,
-      HostNetworkState host) {
+      HostNetworkState host,
+      List<AuditedService> services) {
     this.firewall = firewall;
-    this.configuration = configuration;
     this.markRules = markRules;
-    this.host = host;
-    this.paths = new ClientPaths(firewall, configuration, markRules, host);
-    this.setsMarks = firewall.lines().anyMatch(SETS_MARK.asPredicate());
-    this.namesInterfaces = firewall.lines().anyMatch(NAMES_INTERFACE.asPredicate());
-    this.hasSshBans = firewall.lines().anyMatch(SSH_BAN.asPredicate());
+    this.services = services;
+    paths = new ClientPaths(firewall, configuration, markRules, host);
+    routesByMark = host.routesByMark();
+    hasBridge = paths.hasBridge();
+    tracksForwarded =
+        configuration.lvs().settings().contains(new LvsSetting("conntrack", 1))
+            ? Boolean.TRUE
+            : host.sysctl("net.ipv4.vs.conntrack").map(value -> !value.equals("0")).orElse(null);
+    if (!firewall.isEmpty()) {
+      services.forEach(this::audit);
+      closed.forEach(this::classify);
+    }
   }
 
   /**
-   * Returns why the services would behave differently without netfilter, as a clause that can
-   * follow "because". The result is empty if they do not depend on netfilter.
+   * Returns the first finding of each kind for each service, the most important kinds first. A
+   * service with its own {@code allow} or {@code deny} lines has none for rules that filter.
    */
-  public Optional<String> dependence(List<AuditedService> services) {
+  public List<FirewallBypass> bypasses() {
+    return found.values().stream().sorted(Comparator.comparing(FirewallBypass::kind)).toList();
+  }
+
+  /**
+   * Returns why the services might behave differently without netfilter, as a clause that can
+   * follow "because". The result is empty if they are proved not to.
+   */
+  public Optional<String> dependence() {
     for (AuditedService service : services) {
       if (!HostFaultRules.isReachedByMarkRules(service.key(), markRules)) {
         return Optional.of(service.name() + " gets its packets by a mark of the firewall");
       }
     }
-    if (firewall.unreadable() != null && firewall.hasTools()) {
-      return Optional.of("the firewall may apply to the services: " + firewall.unreadable());
-    }
-    List<FirewallBypass> bypasses = bypasses(services);
-    // A firewall that admits no client of any service was not written for IPVS.
-    boolean allClosed =
-        bypasses.stream().filter(b -> b.kind() == Kind.CLOSED).count() == services.size();
-    return bypasses.stream()
-        .filter(b ->
-            switch (b.kind()) {
-              case RESTRICTED, BY_INTERFACE, BY_PORT, UNKNOWN -> true;
-              case CLOSED -> !allClosed;
-              case REDIRECTED, SSH_BANS -> false;
-            })
-        .min(Comparator.comparing(FirewallBypass::kind))
-        .map(FirewallBypass::fact)
-        .or(() ->
-            masquerades(services).stream()
-                .filter(_ -> ipvsUsesConntrack())
-                .findFirst()
-                .map(Masquerade::fact));
+    return bypasses().stream().filter(this::mattersToIpvs).findFirst().map(FirewallBypass::fact);
   }
 
-  /**
-   * Returns false if IPVS hides its packets from conntrack, so that no NAT rule applies to them.
-   */
-  public boolean ipvsUsesConntrack() {
-    return configuration.lvs().settings().contains(new LvsSetting("conntrack", 1))
-        || !host.sysctl("net.ipv4.vs.conntrack").equals(Optional.of("0"));
+  /** Returns whether a finding is a dependence. NAT rules miss what IPVS hides from conntrack. */
+  public boolean mattersToIpvs(FirewallBypass bypass) {
+    return bypass.kind().isDependence()
+        && !(bypass.kind() == Kind.MASQUERADED && Boolean.FALSE.equals(tracksForwarded));
   }
 
-  /**
-   * Returns the most important finding for each service whose clients the firewall does not simply
-   * accept. Services with their own {@code allow} or {@code deny} lines are left out.
-   */
-  public List<FirewallBypass> bypasses(List<AuditedService> services) {
-    var found = new ArrayList<FirewallBypass>();
-    for (AuditedService service : services) {
-      if (!service.filtersClients()) {
-        List<Target> targets = paths.targets(service.key());
-        List<FirewallBypass> all =
-            targets.stream().flatMap(target -> evaluate(service, target).stream()).toList();
-        boolean partlyOpen =
-            all.stream().filter(b -> b.kind() == Kind.CLOSED).count() < targets.size();
-        all.stream()
-            .min(Comparator.comparing(FirewallBypass::kind))
-            .map(b -> partlyOpen && b.kind() == Kind.CLOSED ? withKind(b, Kind.BY_PORT) : b)
-            .ifPresent(found::add);
+  private void audit(AuditedService service) {
+    for (Target target : paths.targets(service.key())) {
+      // One port stands for all those that no rule on its way tells from it.
+      for (Ranges rest = target.ports(); !rest.isEmpty(); ) {
+        var trial = new Trial(service, target, rest.first().intValue());
+        trial.run();
+        rest = rest.minus(Ranges.of(0).upTo(Ranges.of(trial.nextPort - 1L)));
+      }
+      findSteering(service, target);
+      String unreadable = firewall.unreadable();
+      if (unreadable != null
+          && found.values().stream().noneMatch(b -> b.cause().equals(unreadable))) {
+        report(new FirewallBypass(service, target.vip(), Kind.UNJUDGED, unreadable, List.of()));
       }
     }
-    return found;
   }
 
-  private Optional<FirewallBypass> evaluate(AuditedService service, Target target) {
-    if (steps > MAX_STEPS) {
-      String cause = "there are too many rules and services to evaluate";
-      return Optional.of(
-          new FirewallBypass(service, target.address(), Kind.UNKNOWN, cause, List.of()));
+  private void report(FirewallBypass bypass) {
+    if (!(bypass.kind().filters() && bypass.service().filtersClients())) {
+      found.putIfAbsent(List.of(bypass.service().key(), bypass.kind()), bypass);
     }
-    String device = paths.device(target.address());
-    FirewallBypass main = evaluate(service, target, device, SSH_BAN.asPredicate());
-    if (namesInterfaces && (main == null || main.kind() != Kind.RESTRICTED)) {
-      for (String other : paths.devices()) {
-        FirewallBypass there = evaluate(service, target, other, SSH_BAN.asPredicate());
-        FirewallBypass either = there == null ? main : there;
-        if (either != null && (main == null || there == null || main.kind() != there.kind())) {
-          return Optional.of(withKind(either, Kind.BY_INTERFACE));
-        }
-      }
-    }
-    if (main == null && hasSshBans) {
-      return Optional.ofNullable(evaluate(service, target, device, _ -> false))
-          .map(bans -> withKind(bans, Kind.SSH_BANS));
-    }
-    return Optional.ofNullable(main);
   }
 
-  private static FirewallBypass withKind(FirewallBypass bypass, Kind kind) {
-    return new FirewallBypass(bypass.service(), bypass.vip(), kind, bypass.cause(), List.of());
-  }
-
-  /** Evaluates the input path on one interface. Returns null if it accepts every client. */
-  private @Nullable FirewallBypass evaluate(
-      AuditedService service, Target target, @Nullable String device, Predicate<String> skipped) {
-    boolean ipv6 = service.key().ipv6();
-    Ranges clients = paths.clients(ipv6).and(target.sources());
-    Passage passage =
-        follow(incoming(service, target, device, target.protocol().number()), skipped);
-    Ranges blocked = passage.blocked.and(clients);
-    if (blocked.isEmpty()) {
-      Optional<Ending> drop = passage.first(Outcome.DROPPED, clients);
-      Kind kind = drop.isPresent() ? Kind.UNKNOWN : Kind.REDIRECTED;
-      return drop.flatMap(_ -> passage.endings.stream().filter(e -> !e.certain()).findFirst())
-          .or(() -> drop)
-          .or(() -> passage.first(Outcome.TRANSLATED, clients))
-          .map(e -> new FirewallBypass(service, target.address(), kind, e.cause(), List.of()))
-          .orElse(null);
+  /** Decides whether a closed leg shows that the firewall was written with the services in mind. */
+  private void classify(List<?> key, FirewallBypass bypass) {
+    boolean directorPort = key.size() > 4;
+    Kind kind = Kind.DEFAULT_DENIAL;
+    if (open.contains(key)) {
+      kind = Kind.BY_INTERFACE;
+    } else if (open.contains(key.subList(0, 2))) {
+      kind = Kind.BY_PORT;
+    } else if (hasRuleForService || open.contains(key.subList(0, 1))) {
+      kind = Kind.CLOSED;
     }
-    Ranges admitted = clients.minus(blocked);
-    List<Ending> drops = passage.all(Outcome.DROPPED, blocked);
-    Optional<Ending> targeted = drops.stream().filter(e -> e.targeted() && e.certain()).findFirst();
-    String cause = targeted.orElse(drops.getFirst()).cause();
-    if (targeted.isEmpty() && (admitted.isEmpty() || isPeer(admitted, service, target, device))) {
-      return new FirewallBypass(service, target.address(), Kind.CLOSED, cause, List.of());
+    if (!directorPort || kind == Kind.BY_PORT) {
+      report(
+          new FirewallBypass(bypass.service(), bypass.vip(), kind, bypass.cause(), bypass.lines()));
     }
-    List<String> allow = Ranges.ALL.minus(passage.blocked).prefixes(ipv6, MAX_LINES + 1);
-    List<String> deny = passage.blocked.prefixes(ipv6, MAX_LINES + 1);
-    boolean allows = !allow.isEmpty() && allow.size() <= deny.size();
-    List<String> networks = allows ? allow : deny;
-    List<String> lines =
-        networks.size() > MAX_LINES
-            ? List.of()
-            : networks.stream().map(net -> (allows ? "allow " : "deny ") + net).toList();
-    return new FirewallBypass(service, target.address(), Kind.RESTRICTED, cause, lines);
   }
 
-  /**
-   * Returns whether the admitted source is the other director, which a file with multicast adverts
-   * does not name. That is a single neighbor, which is also the only one that may send adverts.
-   */
-  private boolean isPeer(
-      Ranges admitted, AuditedService service, Target target, @Nullable String device) {
-    boolean ipv6 = service.key().ipv6();
-    if (!admitted.size().equals(BigInteger.ONE) || admitted.and(paths.neighbors(ipv6)).isEmpty()) {
-      return false;
-    }
-    Passage adverts = follow(incoming(service, target, device, Packet.VRRP), _ -> false);
-    return paths.clients(ipv6).minus(adverts.blocked).equals(admitted);
-  }
-
-  private Packet incoming(
-      AuditedService service, Target target, @Nullable String device, int protocol) {
-    return new Packet(
-        Packet.Path.INPUT,
-        service.key().ipv6(),
-        device,
-        protocol,
-        target.address(),
-        protocol == Packet.VRRP ? 0 : target.port(),
-        false,
-        mark(service),
-        null);
-  }
-
-  private @Nullable Long mark(AuditedService service) {
-    return service.key().mark() == 0 && setsMarks ? null : Long.valueOf(service.key().mark());
-  }
-
-  private Passage follow(Packet packet, Predicate<String> skipped) {
-    var endings = new ArrayList<Ending>();
-    Ranges blocked = Ranges.NONE;
-    for (RuleListing listing : firewall.listings()) {
-      var walk = new ChainWalk(listing, packet, skipped);
-      for (NetfilterChain chain : listing.baseChains(packet)) {
-        if (!chain.belongsToSluice()) {
-          List<Ending> ofChain = walk.fromHook(chain);
-          Ranges passed = ChainWalk.sources(ofChain, e -> e.outcome() != Outcome.DROPPED);
-          blocked = blocked.or(Ranges.ALL.minus(passed));
-          endings.addAll(ofChain);
-        }
-      }
-      steps += walk.steps();
-    }
-    return new Passage(endings, blocked);
-  }
-
-  /**
-   * Returns a source NAT rule for each service whose clients it would translate. A rule for the
-   * traffic that some network sends anywhere, such as Docker's, is not meant for clients.
-   */
-  public List<Masquerade> masquerades(List<AuditedService> services) {
-    if (firewall.lines().noneMatch(FirewallRule.SOURCE.asPredicate())) {
-      return List.of();
-    }
-    steps = 0;
-    var found = new ArrayList<Masquerade>();
-    for (AuditedService service : services) {
-      List<Target> targets =
-          service.natServers().isEmpty() ? List.of() : paths.targets(service.key());
-      service.natServers().stream()
-          .takeWhile(_ -> steps <= MAX_STEPS)
-          .flatMap(server -> targets.stream().flatMap(t -> masquerade(service, t, server).stream()))
-          .findFirst()
-          .ifPresent(found::add);
-    }
-    return found;
-  }
-
-  private Optional<Masquerade> masquerade(AuditedService service, Target target, RealKey server) {
-    boolean ipv6 = server.address() instanceof Inet6Address;
-    var packet =
-        new Packet(
-            Packet.Path.POSTROUTING,
-            ipv6,
-            host.routeInAnyVrf(server.address())
-                .map(route -> host.nameOf(route.outInterface()))
-                .orElse(null),
-            target.protocol().number(),
-            server.address(),
-            server.port() == 0 ? target.port() : server.port(),
-            false,
-            mark(service),
-            new InetSocketAddress(target.address(), target.port()));
-    Ranges clients = paths.clients(ipv6).minus(Ranges.of(server.address()));
-    BigInteger half = clients.size().shiftRight(1);
-    return follow(packet, _ -> false).all(Outcome.TRANSLATED, clients).stream()
-        .filter(e ->
-            e.targeted() || (e.certain() && e.sources().and(clients).size().compareTo(half) > 0))
+  /** Finds a rule that gives other packets the service's destination, or its mark. */
+  private void findSteering(AuditedService service, Target target) {
+    VirtualServer.Key key = service.key();
+    Stream<Rule> marking =
+        key.mark() == 0 || !HostFaultRules.isReachedByMarkRules(key, markRules)
+            ? Stream.empty()
+            : FirewallMarkRule.setting(firewall, key)
+                .filter(rule -> !paths.matchLinesCover(key, rule));
+    Stream<Rule> translating =
+        firewall
+            .rules(key.ipv6())
+            .filter(
+                rule -> rule.all(Change.class).anyMatch(change -> steers(rule, change, target)));
+    Stream.concat(marking, translating)
         .findFirst()
-        .map(e -> new Masquerade(service, e.cause()));
+        .ifPresent(rule ->
+            report(
+                new FirewallBypass(service, target.vip(), Kind.STEERED, rule.cause(), List.of())));
+  }
+
+  private static boolean steers(Rule rule, Change change, Target target) {
+    Ranges ports =
+        change.port().isEmpty()
+            ? FirewallMarkRule.selected(rule, Field.DESTINATION_PORT)
+            : change.port();
+    Ranges family = Ranges.of(target.vip() instanceof Inet6Address ? 6 : 4);
+    return change.effect() != Effect.SOURCE_NAT
+        && !change.address().and(target.addresses()).isEmpty()
+        && !ports.and(target.ports()).isEmpty()
+        && !FirewallMarkRule.selected(rule, Field.FAMILY).and(family).isEmpty()
+        && !FirewallMarkRule.selected(rule, Field.PROTOCOL)
+            .and(Ranges.of(target.protocol().number()))
+            .isEmpty();
+  }
+
+  /** Follows the packets of one port of a service on all their legs. */
+  private final class Trial {
+    private final AuditedService service;
+    private final Target target;
+    private final int port;
+
+    /** Whether the port is the director's own, and only happens to be in the service's range. */
+    private final boolean directorPort;
+
+    private final Set<List<?>> done = new HashSet<>();
+
+    /** The lowest higher port that a rule may treat differently. */
+    private int nextPort = Integer.MAX_VALUE;
+
+    private @Nullable String device;
+    private Ranges clients = Ranges.NONE;
+
+    Trial(AuditedService service, Target target, int port) {
+      this.service = service;
+      this.target = target;
+      this.port = port;
+      directorPort = paths.directorPorts.contains(port) && !target.ports().equals(Ranges.of(port));
+      if (directorPort) {
+        nextPort = port + 1;
+      }
+    }
+
+    void run() {
+      for (String each : paths.devices(target.vip())) {
+        device = each;
+        clients = paths.clients(service.key().ipv6(), device).and(target.sources());
+        boolean untracked = false;
+        for (Phase phase : List.of(Phase.FIRST, Phase.LATER)) {
+          Leg request = paths.request(target, port, device, phase);
+          Set<State> states = follow(request, Set.of(new State(0L, false)));
+          untracked |= states.stream().anyMatch(State::untracked);
+          for (Server server : service.servers()) {
+            if (!paths.isLocal(server)) {
+              followForwarded(paths.toServer(target, port, server, phase), states);
+              followReplies(server, phase == Phase.FIRST ? Phase.ANSWER : phase, untracked);
+            } else if (phase == Phase.FIRST) {
+              followToLocalServer(request, server);
+            }
+          }
+        }
+      }
+    }
+
+    private void followReplies(Server server, Phase phase, boolean untracked) {
+      if (server.method().translates()
+          && server.address() instanceof Inet6Address == service.key().ipv6()) {
+        Leg in = paths.reply(Path.REPLY_IN, target, port, device, server, phase);
+        // Conntrack cannot place the reply to a request that it has not seen.
+        in = untracked ? new Leg(in.packet().with(Field.STATE, Ranges.ALL), phase, server) : in;
+        Set<State> states = follow(in, Set.of(new State(0L, false)));
+        followForwarded(paths.reply(Path.REPLY_OUT, target, port, device, server, phase), states);
+      }
+    }
+
+    /** Follows what IPVS has forwarded, which it hides from conntrack by default. */
+    private void followForwarded(Leg leg, Set<State> states) {
+      Set<State> hidden =
+          states.stream().map(state -> new State(state.mark(), true)).collect(Collectors.toSet());
+      if (!Boolean.TRUE.equals(tracksForwarded)) {
+        var _ = follow(leg, hidden);
+      }
+      if (!Boolean.FALSE.equals(tracksForwarded)) {
+        var _ = follow(leg, states);
+      } else if (leg.phase() == Phase.FIRST) {
+        // Whoever writes such a rule for eBPF expects it to work.
+        walk(leg.packet(), states).events.stream()
+            .filter(event -> event.step() instanceof Change c && c.effect() == Effect.SOURCE_NAT)
+            .forEach(event -> reportChange(leg, event));
+      }
+    }
+
+    private void followToLocalServer(Leg request, Server server) {
+      int to = server.method().translates() && server.port() != 0 ? server.port() : port;
+      Packet packet =
+          server.method().translates()
+              ? request
+                  .packet()
+                  .with(Field.DESTINATION, Ranges.of(server.address()))
+                  .with(Field.DESTINATION_PORT, Ranges.of(to))
+              : request.packet();
+      ChainWalk walk = walk(packet, Set.of(new State(0L, false)));
+      List<Event> drops = drops(walk);
+      boolean expected = Objects.equals(device, paths.devices(target.vip()).getFirst());
+      if (expected
+          && target.ports().equals(Ranges.of(port))
+          && !drops.isEmpty()
+          && isClosed(walk, packet)) {
+        report(finding(Kind.SERVER_CLOSED, drops.getLast(), opening(drops.getLast(), to)));
+      }
+    }
+
+    private ChainWalk walk(Packet packet, Set<State> states) {
+      var walk = new ChainWalk(firewall, packet, paths.devices());
+      walk.passed = states.stream().collect(Collectors.toMap(state -> state, _ -> Ranges.ALL));
+      if (steps <= MAX_STEPS) {
+        steps += 1 + walk.run(chains(packet)).steps;
+        walk.ports.forEach(listed -> nextPort = Math.min(nextPort, listed.nextBound(port)));
+      }
+      if (steps > MAX_STEPS || walk.isExhausted()) {
+        String cause = "there are too many rules and services to evaluate";
+        report(new FirewallBypass(service, target.vip(), Kind.UNJUDGED, cause, List.of()));
+      }
+      return walk;
+    }
+
+    private List<Chain> chains(Packet packet) {
+      return chains.computeIfAbsent(
+          List.of(packet.path(), packet.ipv6()),
+          _ ->
+              firewall.chains(packet.path(), packet.ipv6()).stream()
+                  .filter(chain -> hasBridge || !chain.table().family.equals("bridge"))
+                  .toList());
+    }
+
+    /** Judges a leg, and returns the states in which the packets leave it. */
+    private Set<State> follow(Leg leg, Set<State> states) {
+      Packet packet = leg.packet();
+      if (chains(packet).isEmpty()
+          || (!packet.path().isIncoming() && !done.add(List.of(packet, states, clients)))) {
+        return states;
+      }
+      ChainWalk walk = walk(packet, states);
+      walk.events.forEach(event -> reportChange(leg, event));
+      if (!service.filtersClients()) {
+        boolean hidden = states.stream().allMatch(State::untracked);
+        judgeDrops(walk, packet, states, List.of(packet.path(), leg.phase(), hidden));
+      }
+      // A closed leg must not hide what the later ones do, because eBPF serves its clients.
+      return walk.passed.isEmpty() ? states : Set.copyOf(walk.passed.keySet());
+    }
+
+    private void reportChange(Leg leg, Event event) {
+      Server server = leg.server();
+      Kind kind =
+          switch (event.step()) {
+            case SetMark _ when routesByMark && service.key().mark() == 0 -> Kind.CHANGED;
+            case Change change ->
+                switch (change.effect()) {
+                  case SOURCE_NAT ->
+                      server == null || server.method() == ForwardingMethod.FULLNAT
+                          ? null
+                          : Kind.MASQUERADED;
+                  case DESTINATION_NAT -> Kind.REDIRECTED;
+                  case REWRITE -> Kind.CHANGED;
+                  case UNKNOWN -> Kind.UNJUDGED;
+                };
+            default -> null;
+          };
+      if (kind != null && !event.addresses().and(clients).isEmpty()) {
+        report(finding(kind, event, List.of()));
+      }
+    }
+
+    private List<Event> drops(ChainWalk walk) {
+      return walk.events.stream()
+          .filter(e -> e.step().equals(Verdict.DROP) && !e.addresses().and(clients).isEmpty())
+          .toList();
+    }
+
+    private void judgeDrops(ChainWalk walk, Packet packet, Set<State> states, List<?> leg) {
+      List<?> key = List.of(leg, service.key(), target, port);
+      List<Event> drops = drops(walk);
+      Ranges blocked = walk.blocked().and(clients);
+      if (directorPort) {
+        // Bans of single addresses there are meant for the director's own programs.
+        if (blocked.size().compareTo(clients.size().shiftRight(1)) > 0 && !drops.isEmpty()) {
+          closed.putIfAbsent(
+              List.of(leg, service.key(), target, port, true),
+              finding(Kind.CLOSED, drops.getLast(), List.of()));
+        }
+      } else if (drops.isEmpty()) {
+        open.addAll(List.of(key, key.subList(0, 2), key.subList(0, 1)));
+        hasRuleForService |=
+            walk.events.stream()
+                .anyMatch(e ->
+                    e.targeted()
+                        && e.step() instanceof Verdict
+                        && !e.addresses().and(clients).isEmpty());
+      } else if (blocked.isEmpty()) {
+        report(finding(Kind.UNKNOWN, doubt(walk, drops), List.of()));
+      } else {
+        List<Event> certain =
+            drops.stream()
+                .filter(e -> e.certain() && !e.addresses().and(blocked).isEmpty())
+                .toList();
+        Optional<Event> targeted = certain.stream().filter(Event::targeted).findFirst();
+        // Would the same happen to a port and an address that no rule names?
+        Packet other = packet.unnamed();
+        if (targeted.isEmpty() && isClosed(walk, packet) && isClosed(walk(other, states), other)) {
+          Event last = drops.getLast();
+          closed.putIfAbsent(
+              key,
+              finding(
+                  Kind.CLOSED,
+                  last,
+                  packet.path() == Path.INPUT ? opening(last, port) : List.of()));
+        } else {
+          Event cause = targeted.orElse(certain.isEmpty() ? drops.getLast() : certain.getFirst());
+          report(
+              finding(
+                  Kind.RESTRICTED,
+                  cause,
+                  packet.path() == Path.INPUT ? accessLines(walk.blocked()) : List.of()));
+        }
+      }
+    }
+
+    /**
+     * Returns the rule to name when packets may be dropped: a drop, else an accept, else a call.
+     */
+    private Event doubt(ChainWalk walk, List<Event> drops) {
+      List<Event> doubts =
+          walk.events.stream().filter(e -> !e.certain() && !e.rule().steps().isEmpty()).toList();
+      return Stream.of(
+              drops.stream().filter(e -> !e.certain()),
+              doubts.stream().filter(e -> e.step().equals(Verdict.ACCEPT)),
+              doubts.stream(),
+              drops.stream())
+          .flatMap(Function.identity())
+          .findFirst()
+          .orElseThrow();
+    }
+
+    /**
+     * Returns whether no client is admitted. A file with multicast adverts does not name the other
+     * director, which is then a single neighbor and the only one that may send adverts.
+     */
+    private boolean isClosed(ChainWalk walk, Packet packet) {
+      Ranges admitted = clients.minus(walk.blocked());
+      if (!admitted.size().equals(BigInteger.ONE)
+          || admitted.and(paths.neighbors(packet.ipv6(), _ -> true)).isEmpty()) {
+        return admitted.isEmpty();
+      }
+      ChainWalk adverts = walk(packet.with(Field.PROTOCOL, "vrrp"), Set.of(new State(0L, false)));
+      return clients.minus(adverts.blocked()).equals(admitted);
+    }
+
+    private List<String> opening(Event drop, int to) {
+      String protocol = target.protocol().name().toLowerCase(Locale.ROOT);
+      return target.ports().equals(Ranges.of(port))
+          ? List.of(DroppingChain.remedy(drop.base(), new Opening(protocol, to, null)))
+          : List.of();
+    }
+
+    private List<String> accessLines(Ranges blocked) {
+      boolean ipv6 = service.key().ipv6();
+      List<String> allow = Ranges.ALL.minus(blocked).prefixes(ipv6, MAX_LINES + 1);
+      List<String> deny = blocked.prefixes(ipv6, MAX_LINES + 1);
+      boolean allows = !allow.isEmpty() && allow.size() <= deny.size();
+      List<String> networks = allows ? allow : deny;
+      return networks.size() > MAX_LINES
+          ? List.of()
+          : networks.stream().map(net -> (allows ? "allow " : "deny ") + net).toList();
+    }
+
+    private FirewallBypass finding(Kind kind, Event event, List<String> lines) {
+      return new FirewallBypass(service, target.vip(), kind, event.rule().cause(), lines);
+    }
   }
 }

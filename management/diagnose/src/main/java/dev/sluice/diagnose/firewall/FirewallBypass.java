@@ -1,42 +1,63 @@
 package dev.sluice.diagnose.firewall;
 
+import dev.sluice.config.model.forwarding.FullNat;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A way in which the firewall treats the clients of a service, and which the eBPF data plane would
- * not reproduce.
+ * A way in which the firewall treats, or may treat, the packets of a service, and which the eBPF
+ * data plane would not reproduce.
  *
  * @param vip the address to which these clients connect
- * @param cause the chain with the deciding rule or policy
- * @param lines the {@code allow} or {@code deny} lines with the same effect; empty if there are no
- *     such lines, or too many
+ * @param cause the chain with the deciding rule or policy, or the table that cannot be read
+ * @param lines the {@code allow} or {@code deny} lines with the same effect, or for a closed
+ *     service the command that opens it; empty if there are no such lines, or too many
  */
 public record FirewallBypass(
     AuditedService service, InetAddress vip, Kind kind, String cause, List<String> lines) {
-
   /** What the firewall does, in the order of importance. */
   public enum Kind {
-    /** It admits some clients and not others, or has a rule that closes this very service. */
+    /** It admits some clients and not others, or closes this very service. */
     RESTRICTED("the firewall restricts the clients of %s"),
+    MASQUERADED("the firewall masquerades the clients of %s"),
+    /** It sends clients to another address or port. */
+    REDIRECTED("the firewall redirects clients of %s"),
+    /** It sends packets to the service that were not addressed to it. */
+    STEERED("the firewall may send other packets to %s"),
+    /** It writes to a header, or sets a mark by which the kernel chooses a route. */
+    CHANGED("the firewall changes the packets of %s, or their route"),
     /** It admits clients on some interfaces and not on others. */
     BY_INTERFACE("the firewall admits the clients of %s only on some interfaces"),
     /** It opens only a part of the ports or addresses that the service covers. */
     BY_PORT("the firewall admits the clients of %s only on some ports or addresses"),
-    /** It may drop clients, by a rule that cannot be evaluated. */
-    UNKNOWN("sluice cannot tell whether the firewall admits all clients of %s"),
-    /** It sends clients to another address or port. */
-    REDIRECTED("the firewall redirects clients of %s"),
-    /** It has no rule for the service, and drops what it has no rule for. */
+    /** It denies by default, and has a rule for some service, or lets another one pass. */
     CLOSED("the firewall admits no client of %s"),
-    /** It drops only the addresses that fail2ban has banned from all ports because of SSH. */
-    SSH_BANS("the bans for SSH also apply to the clients of %s");
+    /** It may drop packets, by a test that cannot be evaluated. */
+    UNKNOWN("sluice cannot tell whether the firewall admits all clients of %s"),
+    /** It has a rule of unknown effect, a table that cannot be read, or too many rules. */
+    UNJUDGED("sluice cannot tell what the firewall does with the packets of %s"),
+    /** It closes a server on this director, whose packets pass the firewall with either plane. */
+    SERVER_CLOSED("the firewall keeps the clients of %s from its server on this director"),
+    /** It denies by default, and has no rule for any service. */
+    DEFAULT_DENIAL("the firewall admits no client of %s");
 
     private final String text;
 
     Kind(String text) {
       this.text = text;
+    }
+
+    /** Returns whether the service would behave differently without netfilter. */
+    public boolean isDependence() {
+      return compareTo(UNJUDGED) <= 0;
+    }
+
+    /** Returns whether {@code allow} and {@code deny} lines take the place of such rules. */
+    boolean filters() {
+      return this == RESTRICTED
+          || this == DEFAULT_DENIAL
+          || (compareTo(BY_INTERFACE) >= 0 && compareTo(UNKNOWN) <= 0);
     }
   }
 
@@ -47,20 +68,40 @@ public record FirewallBypass(
 
   /** Says what the firewall does, and that it has no effect with eBPF. */
   public String factWithEbpf() {
-    return fact()
-        + (kind == Kind.UNKNOWN ? "; " : ", but ")
-        + "packets of a virtual server bypass the firewall";
+    return switch (kind) {
+      case SERVER_CLOSED -> fact();
+      case STEERED ->
+          fact() + ", but they reach no server, because the rule comes too late for eBPF";
+      case UNKNOWN, UNJUDGED -> fact() + "; packets of a virtual server bypass the firewall";
+      default -> fact() + ", but packets of a virtual server bypass the firewall";
+    };
   }
 
-  /** Says which lines of the configuration replace the rules. */
+  /** Says what replaces the rules with eBPF. */
   public String replacement() {
-    if (kind == Kind.BY_PORT) {
-      return "limit the service to the open ports with a fwmark service and its match lines";
-    }
     String quoted = lines.stream().map(line -> "'" + line + "'").collect(Collectors.joining(", "));
-    return "write "
-        + (lines.isEmpty() ? "'allow NET' or 'deny NET'" : quoted)
-        + " into its virtual_server";
+    return switch (kind) {
+      case RESTRICTED, BY_INTERFACE, CLOSED, DEFAULT_DENIAL, SERVER_CLOSED ->
+          "write %s into its virtual_server"
+              .formatted(
+                  kind == Kind.RESTRICTED && !lines.isEmpty()
+                      ? quoted
+                      : "'allow NET' or 'deny NET'");
+      case UNKNOWN ->
+          "write 'allow NET' or 'deny NET' into its virtual_server, and for a rate limit max_new_connections_per_client";
+      case BY_PORT ->
+          "limit the service to the open ports with a fwmark service and its match lines";
+      case MASQUERADED ->
+          "write 'lb_kind FNAT' (" + FullNat.CAVEAT + "), or let the servers route through a VIP";
+      case REDIRECTED -> "remove the rule, or exempt the service from it";
+      case STEERED ->
+          service.key().mark() == 0
+              ? "replace the rule with a virtual_server for the original port, with 'lb_kind NAT' and the same real_servers"
+              : "add match lines for everything that the rule marks";
+      case CHANGED ->
+          "make the change on a router or on the servers, as 'advmss' in a route does for the MSS";
+      case UNJUDGED -> "make sure that the service does not need those rules";
+    };
   }
 
   /** Says how to make the firewall and the eBPF data plane agree. */
@@ -69,15 +110,15 @@ public record FirewallBypass(
       case RESTRICTED ->
           replacement()
               + ", or set 'lvs_plane ipvs'; if the service is meant for everybody, accept its port in the firewall instead";
-      case BY_INTERFACE, BY_PORT -> replacement() + ", or set 'lvs_plane ipvs'";
-      case UNKNOWN ->
-          replacement()
-              + ", or set 'lvs_plane ipvs'; for a rate limit, use max_new_connections_per_client";
-      case REDIRECTED -> "remove the rule, or set 'lvs_plane ipvs'";
-      case CLOSED ->
-          "if the service is meant for everybody, accept its port in the firewall too; otherwise "
-              + replacement();
-      case SSH_BANS -> "limit the bans to the port of SSH, or let fail2ban run 'sluice block' too";
+      case CLOSED, DEFAULT_DENIAL ->
+          replacement() + "; or if the service is meant for everybody: " + opening();
+      case SERVER_CLOSED -> opening();
+      default -> replacement() + ", or set 'lvs_plane ipvs'";
     };
+  }
+
+  /** Says how to open a closed service. */
+  public String opening() {
+    return lines.isEmpty() ? "accept its packets in that chain" : DroppingChain.permanent(lines);
   }
 }

@@ -1,20 +1,22 @@
 package dev.sluice.diagnose.firewall;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The source addresses for which a condition of a firewall rule holds.
+ * The values, such as addresses, for which a condition of a firewall rule holds.
  *
- * @param certain the sources for which it holds for sure
- * @param possible the sources for which it may hold, which include the certain ones
+ * @param certain the values for which it holds for sure
+ * @param possible the values for which it may hold, which include the certain ones
  */
 record Match(Ranges certain, Ranges possible) {
   static final Match YES = new Match(Ranges.ALL, Ranges.ALL);
   static final Match NO = new Match(Ranges.NONE, Ranges.NONE);
   static final Match PERHAPS = new Match(Ranges.NONE, Ranges.ALL);
 
-  static Match of(boolean yes) {
-    return yes ? YES : NO;
+  /** Returns the match of exactly these values, which are null if they are unknown. */
+  static Match of(@Nullable Ranges values) {
+    return values == null ? PERHAPS : new Match(values, values);
   }
 
   static Match any(List<Match> matches) {

@@ -1,224 +1,135 @@
 package dev.sluice.diagnose.firewall;
 
-import dev.sluice.diagnose.firewall.AdvertDroppingChain.Advert;
+import dev.sluice.config.model.forwarding.Protocol;
+import java.math.BigInteger;
+import java.net.Inet6Address;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.util.List;
-import java.util.Locale;
+import java.util.EnumMap;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A packet that firewall rules are evaluated against: an advert, or the first packet of a
- * connection. Its source is left open, so that one evaluation covers all senders. The methods test
- * a value from a rule, which may be a name or a number.
+ * The packets that one walk follows through the firewall: all values that each field may have. A
+ * field that is missing may have any value. One address is left open, so that one walk covers all
+ * clients.
  *
- * @param device the interface on which the packet arrives or leaves, or null if it is unknown
- * @param protocol the IP protocol number
- * @param destination the destination address, or null if it is unknown
- * @param port the destination port, or 0 if the protocol has none
- * @param mayBeReply whether the packet may belong to an established flow
- * @param mark the firewall mark, or null if it is unknown
- * @param service the virtual address and port if IPVS has forwarded the packet, otherwise null
+ * @param open the field of the open address, or {@link Field#UNKNOWN}
  */
-record Packet(
-    Path path,
-    boolean ipv6,
-    @Nullable String device,
-    int protocol,
-    @Nullable InetAddress destination,
-    int port,
-    boolean mayBeReply,
-    @Nullable Long mark,
-    @Nullable InetSocketAddress service) {
+record Packet(Path path, boolean ipv6, Field open, Map<Field, Ranges> values) {
   static final int VRRP = 112;
 
-  private static final int SYN = 2;
-  private static final int FIRST_CLIENT_PORT = 1024;
-  private static final Pattern RANGE = Pattern.compile("(\\d{1,5})(?:[-:](\\d{1,5}))?");
-  private static final List<String> TCP_FLAGS =
-      List.of("fin", "syn", "rst", "psh", "ack", "urg", "ecn", "cwr");
-  private static final Map<String, Integer> PROTOCOLS =
-      Map.of("tcp", 6, "udp", 17, "sctp", 132, "vrrp", VRRP);
-
-  /** The ways through netfilter, each with its hooks. */
+  /** The ways through netfilter. IPVS takes requests after INPUT, and replies amid forwarding. */
   enum Path {
-    INPUT,
-    OUTPUT,
-    /** The hook at which source NAT applies to what IPVS forwards. */
-    POSTROUTING;
+    INPUT("ingress prerouting input"),
+    OUTPUT("output postrouting egress"),
+    REPLY_IN("ingress prerouting forward"),
+    REPLY_OUT("forward postrouting egress");
 
-    boolean passes(String hook) {
-      return switch (this) {
-        case INPUT -> List.of("ingress", "prerouting", "input").contains(hook);
-        case OUTPUT -> List.of("output", "postrouting", "egress").contains(hook);
-        case POSTROUTING -> hook.equals("postrouting");
-      };
+    /** The priority at which IPVS gives a reply the address of its service. */
+    private static final int IPVS_FORWARD = 100;
+
+    private final String hooks;
+
+    Path(String hooks) {
+      this.hooks = " " + hooks + " ";
+    }
+
+    /** Returns a number that rises along this path, or -1 if the chain is not on it. */
+    int position(Chain chain) {
+      boolean otherHalf =
+          chain.hook().equals("forward")
+              && (isIncoming() ? chain.priority() > IPVS_FORWARD : chain.priority() < IPVS_FORWARD);
+      return otherHalf ? -1 : hooks.indexOf(" " + chain.hook() + " ");
+    }
+
+    boolean isIncoming() {
+      return this == INPUT || this == REPLY_IN;
     }
   }
 
-  static Packet of(Advert advert) {
-    return new Packet(
-        advert.incoming() ? Path.INPUT : Path.OUTPUT,
-        advert.ipv6(),
-        advert.device(),
-        VRRP,
-        advert.unicast()
-            ? advert.destination()
-            : InetAddress.ofLiteral(advert.ipv6() ? "ff02::12" : "224.0.0.18"),
-        0,
-        advert.unicast() && !advert.unanswered(),
-        null,
-        null);
-  }
+  /** The part of a connection, with its state in conntrack and its combinations of TCP flags. */
+  enum Phase {
+    FIRST("new", 0x02, 0xc2),
+    ANSWER("established", 0x12, 0x52),
+    /** A reset with or without ACK, and ACK with any of FIN, PSH, URG, ECE and CWR. */
+    LATER("established", 0x04, 0x14);
 
-  Match hasProtocol(String token) {
-    return Match.of(
-        token.equals("all")
-            || token.equals(String.valueOf(protocol))
-            || PROTOCOLS.getOrDefault(token, -1) == protocol);
-  }
+    private final String state;
+    private final long one;
+    private final long other;
 
-  Match hasFamily(String token) {
-    return Match.of(List.of("ipv6", "ip6", "10", "0x86dd").contains(token) == ipv6);
-  }
-
-  Match arrivesOn(String token) {
-    return path == Path.INPUT ? hasDevice(token) : Match.NO;
-  }
-
-  Match leavesOn(String token) {
-    return path == Path.INPUT ? Match.NO : hasDevice(token);
-  }
-
-  private Match hasDevice(String token) {
-    if (device == null || token.chars().allMatch(Character::isDigit)) {
-      return token.equals("lo") ? Match.NO : Match.PERHAPS;
+    Phase(String state, long one, long other) {
+      this.state = state;
+      this.one = one;
+      this.other = other;
     }
-    boolean several = token.endsWith("*") || token.endsWith("+");
-    return Match.of(
-        several ? device.startsWith(token.substring(0, token.length() - 1)) : device.equals(token));
+
+    private static final Ranges ACKS =
+        Ranges.of(LongStream.range(0, 0x100).filter(flags -> (flags & 0x16) == 0x10).toArray());
+
+    private Ranges flags() {
+      return this == LATER ? ACKS.or(Ranges.of(one, other)) : Ranges.of(one, other);
+    }
   }
 
-  Match hasSource(String token) {
-    Ranges sources = Ranges.parse(token, ipv6);
-    return sources == null ? Match.PERHAPS : new Match(sources, sources);
+  /** Returns unicast packets that are neither forged nor translated, and not from loopback. */
+  static Packet of(Path path, boolean ipv6, int protocol, Phase phase, Field open) {
+    Map<Field, Ranges> values = new EnumMap<>(Field.class);
+    values.put(Field.FAMILY, Ranges.of(ipv6 ? 6 : 4));
+    values.put(Field.PROTOCOL, Ranges.of(protocol));
+    values.put(Field.STATE, Field.STATE.of(phase.state));
+    values.put(Field.STATUS, Ranges.of(0).upTo(Ranges.of(0xf)));
+    values.put(Field.TCP_FLAGS, phase.flags());
+    values.put(Field.PACKET_TYPE, Field.PACKET_TYPE.of("host"));
+    values.put(Field.IN_DEVICE, Ranges.ALL.minus(Field.devices("lo")));
+    values.put(Field.OUT_DEVICE, Ranges.ALL.minus(Field.devices("lo")));
+    if (path.isIncoming()) {
+      values.put(Field.REVERSE_PATH, Ranges.of(1));
+      values.put(Field.SOURCE_TYPE, Field.SOURCE_TYPE.of("unicast"));
+    }
+    if (protocol == Protocol.TCP.number() || protocol == VRRP) {
+      values.put(Field.FRAGMENT, Ranges.of(0, 0x4000)); // at most "don't fragment"
+    }
+    return new Packet(path, ipv6, open, values);
   }
 
-  Match hasDestination(String token) {
-    return isAddress(token, destination);
+  /** Returns the first packets that any source sends to an address and a port. */
+  static Packet opening(Path path, int protocol, InetAddress address, int port) {
+    return of(path, address instanceof Inet6Address, protocol, Phase.FIRST, Field.SOURCE)
+        .with(Field.DESTINATION, Ranges.of(address))
+        .with(Field.DESTINATION_PORT, Ranges.of(port))
+        .with(Field.DESTINATION_TYPE, path == Path.INPUT ? "local" : "unicast");
   }
 
-  Match hasServiceAddress(String token) {
-    return service == null ? Match.NO : isAddress(token, service.getAddress());
+  /** Returns a copy with other values of a field, which are unknown if they are null. */
+  Packet with(Field field, @Nullable Ranges others) {
+    Map<Field, Ranges> copy = new EnumMap<>(values);
+    copy.compute(field, (_, _) -> others);
+    return new Packet(path, ipv6, open, copy);
   }
 
-  private Match isAddress(String token, @Nullable InetAddress address) {
-    Ranges named = Ranges.parse(token, ipv6);
-    return named == null || address == null ? Match.PERHAPS : Match.of(named.contains(address));
+  /** Returns a copy with one value of a field, unless that is null. */
+  Packet with(Field field, @Nullable String word) {
+    return word == null ? this : with(field, field.parse(word));
   }
 
-  Match hasPort(String token) {
-    return isPort(token, port);
+  /** Returns a copy whose known address and port, on the service's side, no rule names. */
+  Packet unnamed() {
+    Ranges none = Ranges.block(BigInteger.ONE.shiftLeft(127).add(BigInteger.ONE), 0);
+    return open == Field.DESTINATION
+        ? with(Field.SOURCE, none).with(Field.SOURCE_PORT, none)
+        : with(Field.DESTINATION, none).with(Field.DESTINATION_PORT, none);
   }
 
-  Match hasServicePort(String token) {
-    return service == null
+  /** Returns for which open addresses a field is among the values that a rule lists. */
+  Match test(Field field, long mask, Match listed) {
+    if (field == open && field != Field.UNKNOWN && mask == -1) {
+      return listed;
+    }
+    Ranges own = values.getOrDefault(field, Ranges.ALL).masked(mask);
+    return own.and(listed.possible()).isEmpty()
         ? Match.NO
-        : service.getPort() == 0 ? Match.PERHAPS : isPort(token, service.getPort());
-  }
-
-  private static Match isPort(String token, int port) {
-    Matcher range = RANGE.matcher(token);
-    return range.matches()
-        ? Match.of(Integer.parseInt(range.group(1)) <= port && port <= last(range))
-        : Match.PERHAPS;
-  }
-
-  /** Tests the source port, which is taken to be an unprivileged one. */
-  Match hasSourcePort(String token) {
-    Matcher range = RANGE.matcher(token);
-    if (range.matches() && last(range) < FIRST_CLIENT_PORT) {
-      return Match.NO;
-    }
-    boolean all =
-        range.matches()
-            && Integer.parseInt(range.group(1)) <= FIRST_CLIENT_PORT
-            && last(range) == 65_535;
-    return all ? Match.YES : Match.PERHAPS;
-  }
-
-  private static int last(Matcher range) {
-    return Integer.parseInt(range.group(range.group(2) == null ? 1 : 2));
-  }
-
-  Match hasConntrackState(String token) {
-    return switch (token.toLowerCase(Locale.ROOT)) {
-      case "new", "0x8", "0x00000008", "8" -> mayBeReply ? Match.PERHAPS : Match.YES;
-      case "established", "0x2", "0x00000002", "2" -> mayBeReply ? Match.PERHAPS : Match.NO;
-      default -> token.contains("/") ? Match.PERHAPS : Match.NO; // A mask is not evaluated.
-    };
-  }
-
-  Match hasConntrackStatus(String token) {
-    return List.of("dnat", "snat", "0x20", "0x10").contains(token) ? Match.NO : Match.PERHAPS;
-  }
-
-  /** Tests the routing type of the destination, as {@code fib daddr type} does. */
-  Match hasAddressType(String token) {
-    return switch (token.toLowerCase(Locale.ROOT)) {
-      case "multicast", "5" -> Match.of(isMulticast());
-      case "local", "2" -> Match.of(!isMulticast() && path == Path.INPUT);
-      case "unicast", "1" -> Match.of(!isMulticast() && path != Path.INPUT);
-      default -> Match.NO;
-    };
-  }
-
-  Match hasPacketType(String token) {
-    return switch (token) {
-      case "multicast", "2" -> Match.of(isMulticast());
-      case "unicast", "host", "0" -> Match.of(!isMulticast());
-      default -> Match.NO;
-    };
-  }
-
-  private boolean isMulticast() {
-    return destination != null && destination.isMulticastAddress();
-  }
-
-  /** Tests the mark against {@code VALUE} or {@code VALUE/MASK}. */
-  Match hasMark(String token) {
-    String[] parts = token.split("/", 2);
-    try {
-      long mask = parts.length == 2 ? Long.decode(parts[1]) : -1;
-      return mark == null ? Match.PERHAPS : Match.of((mark & mask) == Long.decode(parts[0]));
-    } catch (NumberFormatException _) {
-      return Match.PERHAPS;
-    }
-  }
-
-  /** Tests whether, of the TCP flags in {@code mask}, a SYN has exactly those in {@code set}. */
-  static Match hasTcpFlags(String mask, String set) {
-    try {
-      return Match.of((SYN & tcpFlags(mask)) == tcpFlags(set));
-    } catch (NumberFormatException _) {
-      return Match.PERHAPS;
-    }
-  }
-
-  private static int tcpFlags(String list) {
-    int flags = 0;
-    for (String flag : list.toLowerCase(Locale.ROOT).split("[,|()]", -1)) {
-      flags |=
-          switch (flag) {
-            case "", "none" -> 0;
-            case "all" -> 0xff;
-            default ->
-                TCP_FLAGS.contains(flag) ? 1 << TCP_FLAGS.indexOf(flag) : Integer.decode(flag);
-          };
-    }
-    return flags;
+        : own.minus(listed.certain()).isEmpty() ? Match.YES : Match.PERHAPS;
   }
 }

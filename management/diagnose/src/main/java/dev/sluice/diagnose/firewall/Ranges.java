@@ -9,12 +9,14 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable set of addresses of one IP version.
+ * An immutable set of numbers, such as the addresses of one IP version, or ports.
  *
- * @param bounds ascending numbers; each pair is the first address of a range and the first address
+ * @param bounds ascending numbers; each pair is the first number of a range and the first number
  *     after it
  */
 record Ranges(List<BigInteger> bounds) {
@@ -26,28 +28,31 @@ record Ranges(List<BigInteger> bounds) {
   }
 
   static Ranges of(InetAddress address, int prefixLength) {
-    int hostBits = Addresses.width(address) - prefixLength;
-    BigInteger first = number(address).shiftRight(hostBits).shiftLeft(hostBits);
-    return new Ranges(List.of(first, first.add(BigInteger.ONE.shiftLeft(hostBits))));
+    return block(number(address), Addresses.width(address) - prefixLength);
   }
 
-  /**
-   * Parses an address, a prefix or a range such as {@code 10.0.0.1-10.0.0.9}. The result is empty
-   * for the other IP version, and null for any other text.
-   */
-  static @Nullable Ranges parse(String text, boolean ipv6) {
+  static Ranges of(long... numbers) {
+    return union(LongStream.of(numbers).mapToObj(n -> block(BigInteger.valueOf(n), 0)).toList());
+  }
+
+  /** Returns the numbers that differ from this one only in their lowest bits. */
+  static Ranges block(BigInteger number, int lowBits) {
+    BigInteger first = number.shiftRight(lowBits).shiftLeft(lowBits);
+    return new Ranges(List.of(first, first.add(BigInteger.ONE.shiftLeft(lowBits))));
+  }
+
+  /** Parses an address or a prefix. The result is null for any other text. */
+  static @Nullable Ranges parse(String text) {
     try {
-      String[] parts = text.split("[-/]", 2);
-      InetAddress first = InetAddress.ofLiteral(parts[0]);
-      if (text.contains(":") != ipv6 || Addresses.width(first) != (ipv6 ? 128 : 32)) {
-        return NONE;
-      }
-      if (text.contains("-")) {
-        BigInteger end = number(InetAddress.ofLiteral(parts[1])).add(BigInteger.ONE);
-        return end.compareTo(number(first)) > 0 ? new Ranges(List.of(number(first), end)) : NONE;
-      }
-      int bits = parts.length == 2 ? Integer.parseInt(parts[1]) : Addresses.width(first);
-      return bits >= 0 && bits <= Addresses.width(first) ? of(first, bits) : null;
+      String[] parts = text.split("/", 2);
+      InetAddress address = InetAddress.ofLiteral(parts[0]);
+      int width = text.contains(":") ? 128 : 32;
+      // Java turns an IPv4-mapped address into its IPv4 address.
+      long mapped = width == Addresses.width(address) ? 0 : 0xffffL << 32;
+      int bits = parts.length == 2 ? Integer.parseInt(parts[1]) : width;
+      return bits >= 0 && bits <= width
+          ? block(number(address).or(BigInteger.valueOf(mapped)), width - bits)
+          : null;
     } catch (IllegalArgumentException _) {
       return null;
     }
@@ -80,9 +85,44 @@ record Ranges(List<BigInteger> bounds) {
     return bounds.isEmpty();
   }
 
-  boolean contains(InetAddress address) {
-    int at = Collections.binarySearch(bounds, number(address));
-    return (at >= 0 ? at + 1 : -at - 1) % 2 == 1;
+  BigInteger first() {
+    return bounds.getFirst();
+  }
+
+  /** Returns the range from the first number of this set to the last number of the other one. */
+  Ranges upTo(Ranges other) {
+    BigInteger end = other.bounds.getLast();
+    return end.compareTo(first()) > 0 ? new Ranges(List.of(first(), end)) : NONE;
+  }
+
+  /** Returns the next number after this one at which the set begins or ends, or a huge one. */
+  int nextBound(int number) {
+    int at = Collections.binarySearch(bounds, BigInteger.valueOf(number));
+    at = at >= 0 ? at + 1 : -at - 1;
+    boolean fits = at < bounds.size() && bounds.get(at).bitLength() < Integer.SIZE;
+    return fits ? bounds.get(at).intValue() : Integer.MAX_VALUE;
+  }
+
+  /** Returns what a mask leaves of the numbers. For many numbers, the result may be anything. */
+  Ranges masked(long mask) {
+    if (mask == -1 || size().bitLength() > Byte.SIZE || first().bitLength() > Integer.SIZE) {
+      return mask == -1 ? this : ALL;
+    }
+    LongStream.Builder numbers = LongStream.builder();
+    for (int i = 0; i < bounds.size(); i += 2) {
+      LongStream.range(bounds.get(i).longValue(), bounds.get(i + 1).longValue()).forEach(numbers);
+    }
+    return of(numbers.build().map(number -> number & mask).distinct().toArray());
+  }
+
+  /** Returns at most so many of the ranges, evenly spread. */
+  Ranges sample(int limit) {
+    int stride = 2 * Math.max(1, Math.ceilDiv(bounds.size() / 2, limit));
+    return new Ranges(
+        IntStream.range(0, bounds.size())
+            .filter(i -> i % stride < 2)
+            .mapToObj(bounds::get)
+            .toList());
   }
 
   /** Returns the number of addresses. */

@@ -1,16 +1,14 @@
 /**
- * Reads the host's nftables and iptables rules, and finds those that interfere with sluice. The
- * classes only parse the text that {@code nft} and {@code iptables-save} print; they never change a
- * rule. They run on the caller's thread, for {@code sluice doctor} and for the daemon's diagnosis.
+ * Reads the host's nftables and iptables rules, and finds out what they may do to sluice's packets.
+ * The classes never change a rule. They run on the caller's thread, for {@code sluice doctor} and
+ * for the daemon's diagnosis. docs/development/firewall.md explains the model.
  *
  * <ul>
- *   <li>{@link Firewall} lists the rules. {@link ChainWalk} follows a {@link Packet} through them
- *       for all sources at once, and {@link RuleEvaluator} evaluates each rule.
- *   <li>{@link FirewallAudit} applies that walk to the clients of each service, and {@link
- *       AdvertDroppingChain} to VRRP adverts.
- *   <li>{@link FirewallMarkRule} translates marking rules into {@code match} lines, {@link
- *       IneffectiveFirewallRule} finds NAT rules that involve a VIP, and {@link PortBlockingChain}
- *       suggests how to open a TCP port.
+ *   <li>{@link Firewall} lists the rules, which two parsers turn into one form, {@link Rule}.
+ *   <li>{@link ChainWalk} follows a {@link Packet} through them, for all clients at once.
+ *   <li>{@link FirewallAudit} applies that walk to the packets of each service, and {@link
+ *       DroppingChain} to the traffic that a director needs.
+ *   <li>{@link FirewallMarkRule} translates marking rules into {@code match} lines.
  * </ul>
  */
 @org.jspecify.annotations.NullMarked

@@ -57,6 +57,11 @@ public interface HostNetworkState {
     return false;
   }
 
+  /** Returns whether a policy routing rule selects packets by their firewall mark. */
+  default boolean routesByMark() {
+    return false;
+  }
+
   /**
    * Returns whether a neighbor has not yet answered the ARP request or solicitation for its MAC
    * address.

@@ -98,6 +98,11 @@ public final class LiveHostNetworkState implements HostNetworkState, AutoCloseab
   }
 
   @Override
+  public boolean routesByMark() {
+    return netlink().rules().stream().anyMatch(rule -> rule.mark() != null || rule.mask() != null);
+  }
+
+  @Override
   public boolean isUnresolved(int ifindex, InetAddress neighbour) {
     int state = state(ifindex, neighbour);
     // A backup sends no traffic that would resolve the neighbor, so probe it. Do that only in these

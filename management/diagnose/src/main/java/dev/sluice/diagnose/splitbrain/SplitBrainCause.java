@@ -1,6 +1,6 @@
 package dev.sluice.diagnose.splitbrain;
 
-import dev.sluice.diagnose.firewall.AdvertDroppingChain;
+import dev.sluice.diagnose.firewall.DroppingChain;
 import dev.sluice.diagnose.symptom.DroppedAdvert;
 import dev.sluice.diagnose.symptom.FormerMasterLease;
 import dev.sluice.lvs.symptom.Symptom;
@@ -25,7 +25,7 @@ public sealed interface SplitBrainCause {
    * @param errno the error with which sending fails
    * @param by the firewall chains that may drop the adverts; if some certainly do, only those
    */
-  record NotSent(int errno, List<AdvertDroppingChain> by) implements SplitBrainCause {}
+  record NotSent(int errno, List<DroppingChain> by) implements SplitBrainCause {}
 
   /**
    * The other master's adverts reach our instance, which has to drop them: the two configurations
@@ -50,7 +50,7 @@ public sealed interface SplitBrainCause {
    * @param strict whether rp_filter drops them, because the route to the sender uses another
    *     interface
    */
-  record DroppedByKernel(CapturedAdvert advert, List<AdvertDroppingChain> by, boolean strict)
+  record DroppedByKernel(CapturedAdvert advert, List<DroppingChain> by, boolean strict)
       implements SplitBrainCause {}
 
   /**

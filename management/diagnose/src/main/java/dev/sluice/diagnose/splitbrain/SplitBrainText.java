@@ -1,7 +1,7 @@
 package dev.sluice.diagnose.splitbrain;
 
 import dev.sluice.api.status.SymptomKind;
-import dev.sluice.diagnose.firewall.AdvertDroppingChain;
+import dev.sluice.diagnose.firewall.DroppingChain;
 import dev.sluice.director.event.SymptomExplanation;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Errno;
@@ -106,7 +106,7 @@ final class SplitBrainText {
             fact,
             "its own firewall drops them: " + locations(c.by()),
             c.by().getFirst().proof(),
-            AdvertDroppingChain.permanentRemedy(c.by()));
+            DroppingChain.permanentRemedy(c.by()));
   }
 
   private SymptomExplanation droppedByKernel(SplitBrainCause.DroppedByKernel c) {
@@ -118,7 +118,7 @@ final class SplitBrainText {
           sender,
           arrive + "this machine's firewall drops them: " + locations(c.by()),
           c.by().getFirst().proof(),
-          AdvertDroppingChain.permanentRemedy(c.by()));
+          DroppingChain.permanentRemedy(c.by()));
     }
     return c.strict()
         ? alsoMaster(
@@ -275,7 +275,7 @@ final class SplitBrainText {
     return "on " + Addresses.text(host) + ": ";
   }
 
-  private static String locations(List<AdvertDroppingChain> chains) {
-    return chains.stream().map(AdvertDroppingChain::location).collect(Collectors.joining("; "));
+  private static String locations(List<DroppingChain> chains) {
+    return chains.stream().map(DroppingChain::location).collect(Collectors.joining("; "));
   }
 }

@@ -1,6 +1,7 @@
 package dev.sluice.diagnose.splitbrain;
 
-import dev.sluice.diagnose.firewall.AdvertDroppingChain;
+import dev.sluice.diagnose.firewall.DroppingChain;
+import dev.sluice.diagnose.firewall.Firewall;
 import dev.sluice.diagnose.host.LiveHostNetworkState;
 import dev.sluice.diagnose.symptom.DroppedAdvert;
 import dev.sluice.diagnose.watch.ServiceDiagnostics;
@@ -355,15 +356,16 @@ public final class SplitBrainWatch {
       case SplitBrainCause.NotSent(int errno, var _) when errno == Errno.EPERM ->
           new SplitBrainCause.NotSent(
               errno,
-              AdvertDroppingChain.toBlame(
-                  AdvertDroppingChain.read(
-                      new AdvertDroppingChain.Advert(
-                          false, ipv6, unicast, device, i.source(), null))));
+              DroppingChain.toBlame(
+                  DroppingChain.ofAdverts(
+                      Firewall.read(),
+                      new DroppingChain.Advert(false, ipv6, unicast, device, i.source(), null))));
       case SplitBrainCause.DroppedByKernel(CapturedAdvert a, var _, boolean _) -> {
-        List<AdvertDroppingChain> chains =
-            AdvertDroppingChain.toBlame(
-                AdvertDroppingChain.read(
-                    new AdvertDroppingChain.Advert(
+        List<DroppingChain> chains =
+            DroppingChain.toBlame(
+                DroppingChain.ofAdverts(
+                    Firewall.read(),
+                    new DroppingChain.Advert(
                         true, ipv6, unicast, a.device(), a.sender(), a.destination())));
         yield new SplitBrainCause.DroppedByKernel(
             a, chains, chains.isEmpty() && !ipv6 && isDroppedByRpFilter(a));

@@ -1,9 +1,9 @@
 package dev.sluice.diagnose.symptom;
 
 import dev.sluice.config.model.forwarding.Tunnel;
+import dev.sluice.diagnose.firewall.DroppingChain;
 import dev.sluice.diagnose.firewall.Firewall;
-import dev.sluice.diagnose.firewall.FirewallRule;
-import dev.sluice.diagnose.firewall.PortBlockingChain;
+import dev.sluice.diagnose.firewall.Firewall.Diversion;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.Neighbour;
@@ -118,7 +118,9 @@ public final class FailingServerProbe {
           }
         } else {
           replies.put(
-              a, new ServerProbeResult.RemoteServer(PortBlockingChain.read("forward", a.port)));
+              a,
+              new ServerProbeResult.RemoteServer(
+                  DroppingChain.ofEncrypted(Firewall.read(), a.server, a.port)));
         }
       }
       for (boolean ipv4 : new boolean[] {true, false}) {
@@ -191,15 +193,9 @@ public final class FailingServerProbe {
   }
 
   private static ServerProbeResult inspectLocalServer(Target a) {
-    FirewallRule diverted =
-        Firewall.read().rules().stream()
-            .filter(rule -> rule.diverts(a.server, a.port))
-            .findFirst()
-            .orElse(null);
-    List<PortBlockingChain> closed =
-        diverted == null
-            ? PortBlockingChain.read("input", a.port)
-            : PortBlockingChain.read("forward", diverted.natDestinationPort(a.port));
+    Firewall firewall = Firewall.read();
+    Diversion diverted = firewall.diversion(a.server, a.port).orElse(null);
+    List<DroppingChain> closed = DroppingChain.ofLocalServer(firewall, a.server, a.port, diverted);
     return new ServerProbeResult.LocalServer(listens(a), closed, diverted);
   }
 

@@ -1,10 +1,9 @@
 package dev.sluice.diagnose.symptom;
 
 import dev.sluice.api.status.SymptomKind;
-import dev.sluice.diagnose.firewall.FirewallRule;
-import dev.sluice.diagnose.firewall.PortBlockingChain;
+import dev.sluice.diagnose.firewall.DroppingChain;
+import dev.sluice.diagnose.firewall.Firewall.Diversion;
 import dev.sluice.director.event.SymptomExplanation;
-import dev.sluice.lvs.PersistentFixCommands;
 import java.net.InetAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -67,7 +66,7 @@ final class LocalHostFailureExplainer {
             + port
             + ": it sees the port of the server, not that of the service",
         "nft list ruleset",
-        commandsToOpen(closed, port));
+        DroppingChain.permanentRemedy(closed));
   }
 
   /**
@@ -80,18 +79,13 @@ final class LocalHostFailureExplainer {
         + ", restart that program; otherwise follow the packets with 'sluice trace'";
   }
 
-  private static String commandsToOpen(List<PortBlockingChain> closed, int port) {
-    return PersistentFixCommands.firewall(
-        String.join("; ", closed.stream().map(chain -> chain.commandToOpen(port)).toList()));
-  }
-
   /**
    * Explains a port that a firewall rule redirects, such as a container's published port. The
    * explanation is about the rule's target.
    */
   private static SymptomExplanation diverted(
-      NamedSymptomScope scope, String fact, FirewallRule rule, List<PortBlockingChain> closed) {
-    String receiver = rule.natDestination().isEmpty() ? "another port" : rule.natDestination();
+      NamedSymptomScope scope, String fact, Diversion rule, List<DroppingChain> closed) {
+    String receiver = rule.receiver().isEmpty() ? "another port" : rule.receiver();
     return new SymptomExplanation(
         SymptomKind.UNANSWERED,
         SymptomExplainer.service(scope),
@@ -104,7 +98,7 @@ final class LocalHostFailureExplainer {
         "nft list ruleset  (" + rule.location() + ")",
         closed.isEmpty()
             ? "enable and start the service at " + receiver
-            : commandsToOpen(closed, rule.natDestinationPort(SymptomExplainer.port(scope))));
+            : DroppingChain.permanentRemedy(closed));
   }
 
   /**
@@ -115,7 +109,7 @@ final class LocalHostFailureExplainer {
       SymptomKind kind, NamedSymptomScope scope, String fact, SymptomNetworkContext context) {
     InetAddress end = context.encrypted();
     String to = SymptomExplainer.text(end);
-    List<PortBlockingChain> closed =
+    List<DroppingChain> closed =
         context.reply() instanceof ServerProbeResult.RemoteServer(var chains) ? chains : List.of();
     return new SymptomExplanation(
         kind,
@@ -129,10 +123,6 @@ final class LocalHostFailureExplainer {
                 : "; or the firewall drops the packets before they are encrypted"),
         "ip xfrm state  (must name " + to + " or its gateway)",
         "bring up the tunnel to " + to,
-        closed.isEmpty()
-            ? ""
-            : PersistentFixCommands.firewall(
-                String.join(
-                    "; ", closed.stream().map(PortBlockingChain::commandToOpenLoopback).toList())));
+        closed.isEmpty() ? "" : DroppingChain.permanentRemedy(closed));
   }
 }

@@ -1,7 +1,7 @@
 package dev.sluice.diagnose.symptom;
 
-import dev.sluice.diagnose.firewall.FirewallRule;
-import dev.sluice.diagnose.firewall.PortBlockingChain;
+import dev.sluice.diagnose.firewall.DroppingChain;
+import dev.sluice.diagnose.firewall.Firewall.Diversion;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -49,8 +49,7 @@ public sealed interface ServerProbeResult {
    * @param closed the firewall chains that may drop the packets on their way
    * @param diverted a rule that redirects packets for the port, or null if there is none
    */
-  record LocalServer(
-      boolean listens, List<PortBlockingChain> closed, @Nullable FirewallRule diverted)
+  record LocalServer(boolean listens, List<DroppingChain> closed, @Nullable Diversion diverted)
       implements ServerProbeResult {
     public LocalServer {
       closed = List.copyOf(closed);
@@ -63,7 +62,7 @@ public sealed interface ServerProbeResult {
    * @param closed the chains of this host's firewall that may drop the packets that the kernel
    *     forwards to the server
    */
-  record RemoteServer(List<PortBlockingChain> closed) implements ServerProbeResult {
+  record RemoteServer(List<DroppingChain> closed) implements ServerProbeResult {
     /** The server was not probed. */
     public static final RemoteServer NOT_PROBED = new RemoteServer(List.of());
 

@@ -2,7 +2,7 @@ package dev.sluice.diagnose.splitbrain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.diagnose.firewall.AdvertDroppingChain;
+import dev.sluice.diagnose.firewall.DroppingChain;
 import dev.sluice.diagnose.symptom.DroppedAdvert;
 import dev.sluice.director.event.SymptomExplanation;
 import dev.sluice.linux.Errno;
@@ -165,8 +165,7 @@ class SplitBrainCauseTest {
   /** A rule is printed only where there is a chain. */
   @Test
   void everyCauseHasAProofAndARemedy() {
-    var chain =
-        new AdvertDroppingChain("table inet own, chain in", true, "nft list", "nft insert rule");
+    var chain = new DroppingChain("table inet own, chain in", true, "nft list", "nft insert rule");
     CapturedAdvert advert = arrival("eth1", null, 52, VIP);
     var claim = new Symptom.AddressTaken(VIP, 24, "eth0", "02:00:00:00:00:07", null, false);
     List<SplitBrainCause> causes =

@@ -7,8 +7,8 @@ import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.diagnose.firewall.FirewallRule;
-import dev.sluice.diagnose.firewall.PortBlockingChain;
+import dev.sluice.diagnose.firewall.DroppingChain;
+import dev.sluice.diagnose.firewall.Firewall.Diversion;
 import dev.sluice.director.event.SymptomExplanation;
 import dev.sluice.director.plan.ServiceNameLookup;
 import dev.sluice.linux.netlink.InterfaceAddress;
@@ -101,7 +101,7 @@ class SymptomExplainerTest {
   void theKernelsOwnWordIsNamedBeforeTheServersRoutes() {
     Scope scope = scope("192.0.2.1", ForwardingMethod.NAT, true, "10.0.0.1");
     Symptom unanswered = new Symptom.Unanswered(scope, TRIED, true);
-    var closed = new PortBlockingChain("nft insert rule inet fw in ", false);
+    var closed = new DroppingChain("", true, "", "nft insert rule inet fw in tcp dport 80 accept");
     assertThat(explain(unanswered, here(true, List.of(closed), null)).remedy())
         .isEqualTo(
             "nft insert rule inet fw in tcp dport 80 accept # and in the saved firewall rules");
@@ -110,12 +110,10 @@ class SymptomExplainerTest {
     assertThat(explain(unanswered, here(true, List.of(), null)).toString())
         .as("no firewall, no rule")
         .doesNotContain("nft", "ip route", "realserver");
-    var published =
-        new FirewallRule(
-            "table ip nat, chain pre", "tcp dport 80 dnat to 172.17.0.2:8080", List.of());
+    var published = new Diversion("table ip nat, chain pre", "172.17.0.2:8080", 8080);
     assertThat(explain(unanswered, here(true, List.of(closed), published)).remedy())
         .isEqualTo(
-            "nft insert rule inet fw in tcp dport 8080 accept # and in the saved firewall rules");
+            "nft insert rule inet fw in tcp dport 80 accept # and in the saved firewall rules");
     assertThat(explain(unanswered, here(true, List.of(), published)).remedy())
         .isEqualTo("enable and start the service at 172.17.0.2:8080");
     InetAddress client = ip("198.51.100.7");
@@ -139,7 +137,7 @@ class SymptomExplainerTest {
   }
 
   private static SymptomNetworkContext here(
-      boolean listens, List<PortBlockingChain> closed, @Nullable FirewallRule nat) {
+      boolean listens, List<DroppingChain> closed, @Nullable Diversion nat) {
     return new SymptomNetworkContext(
             null, null, null, false, null, true, null, null, null, SymptomServerFacts.UNKNOWN)
         .withProbeResult(new ServerProbeResult.LocalServer(listens, closed, nat));

@@ -2,21 +2,29 @@ package dev.sluice.diagnose.firewall;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.sluice.diagnose.firewall.AdvertDroppingChain.Advert;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.diagnose.firewall.DroppingChain.Advert;
+import dev.sluice.diagnose.firewall.Firewall.Diversion;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Firewalls as nft(8) and iptables-save(8) write them. */
-class AdvertDroppingChainTest {
+/** Firewalls against the traffic that a director needs. */
+@Tag("netns")
+class DroppingChainTest {
   private static final InetAddress PEER = InetAddress.ofLiteral("192.0.2.2");
   private static final InetAddress OWN = InetAddress.ofLiteral("192.0.2.1");
   private static final Advert IN = new Advert(true, false, false, "eth0", PEER, null);
   private static final Advert OUT = new Advert(false, false, false, "eth0", OWN, null);
   private static final Advert UNICAST = new Advert(true, false, true, "eth0", PEER, OWN);
 
-  private static List<AdvertDroppingChain> nft(Advert advert, String policy, String rules) {
+  @AutoClose private final KernelFirewall kernel = new KernelFirewall();
+
+  private List<DroppingChain> nft(Advert advert, String policy, String rules) {
     String text =
         """
         table inet filter {
@@ -26,11 +34,12 @@ class AdvertDroppingChainTest {
         \t\t\t     192.0.2.3 }
         \t}
 
+        \tset empty { type ipv4_addr; }
         \tchain input {
         \t\ttype filter hook input priority 0; policy %s;
         \t\tiifname "lo" accept
-        \t\tct state 0x2,0x4 accept
-        \t\tct state 0x1 drop
+        \t\tct state established,related accept
+        \t\tct state invalid drop
         \t\ttcp dport { 22, 80 } counter packets 3 bytes 180 accept
         %s
         \t}
@@ -45,18 +54,19 @@ class AdvertDroppingChainTest {
         }
         """
             .formatted(policy, rules.indent(8));
-    return AdvertDroppingChain.of(Firewall.parse(text.lines().toList()), advert);
+    kernel.nft(text);
+    return kernel.inside(() -> DroppingChain.ofAdverts(Firewall.read(), advert));
   }
 
   @Test
   void aPolicyThatDropsIsNamedWithItsOwnTableAndChain() {
     assertThat(nft(IN, "drop", ""))
         .containsExactly(
-            new AdvertDroppingChain(
+            new DroppingChain(
                 "table inet filter, chain input",
                 true,
                 "nft list chain inet filter input",
-                "nft insert rule inet filter input ip protocol 112 accept"));
+                "nft insert rule inet filter input meta l4proto 112 accept"));
     assertThat(nft(OUT, "drop", "")).isEmpty();
     assertThat(nft(IN, "accept", "")).isEmpty();
   }
@@ -75,9 +85,9 @@ class AdvertDroppingChainTest {
             "fib daddr type 5 accept")) {
       assertThat(nft(IN, "drop", rule)).as(rule).isEmpty();
     }
-    assertThat(nft(IN, "accept", "jump services\nlog prefix \"in \" level 4\nreject"))
+    assertThat(nft(IN, "accept", "jump services\nlog prefix \"in \" level warn\nreject"))
         .as("a last rule that drops")
-        .extracting(AdvertDroppingChain::certain)
+        .extracting(DroppingChain::certain)
         .containsExactly(true);
   }
 
@@ -85,15 +95,15 @@ class AdvertDroppingChainTest {
   @Test
   void whatIsNotUnderstoodIsNotClaimed() {
     for (String rule :
-        List.of("ip saddr @empty accept", "meta mark 0x00000001 accept", "queue to 0")) {
+        List.of("ip saddr @empty accept", "meta mark 0x00000001 accept", "ip ttl 255 accept")) {
       assertThat(nft(IN, "drop", rule))
           .as(rule)
-          .extracting(AdvertDroppingChain::certain)
+          .extracting(DroppingChain::certain)
           .containsExactly(false);
     }
     assertThat(nft(UNICAST, "drop", ""))
         .as("an answer, if this machine spoke before")
-        .extracting(AdvertDroppingChain::certain)
+        .extracting(DroppingChain::certain)
         .containsExactly(false);
   }
 
@@ -123,28 +133,69 @@ class AdvertDroppingChainTest {
 
   @Test
   void iptablesHasItsOwnCommand() {
-    assertThat(AdvertDroppingChain.of(Firewall.parse(UFW), IN))
+    assertThat(DroppingChain.ofAdverts(Firewall.parse(UFW), IN))
         .containsExactly(
-            new AdvertDroppingChain(
+            new DroppingChain(
                 "iptables table filter, chain INPUT",
                 true,
                 "iptables -S INPUT",
                 "iptables -I INPUT -p 112 -j ACCEPT"));
-    assertThat(AdvertDroppingChain.of(Firewall.parse(UFW), OUT)).isEmpty();
+    assertThat(DroppingChain.ofAdverts(Firewall.parse(UFW), OUT)).isEmpty();
     List<String> opened = new ArrayList<>(UFW);
     opened.add(opened.indexOf("-A INPUT -j ufw-before-input"), "-A INPUT -p vrrp -j ACCEPT");
-    assertThat(AdvertDroppingChain.of(Firewall.parse(opened), IN)).isEmpty();
+    assertThat(DroppingChain.ofAdverts(Firewall.parse(opened), IN)).isEmpty();
   }
 
   @Test
   void establishedTrafficDoesNotCoverAdvertsToABackup() {
     Advert first = UNICAST.withoutAnswer();
-    assertThat(nft(first, "drop", ""))
-        .extracting(AdvertDroppingChain::certain)
+    assertThat(nft(first, "drop", "")).extracting(DroppingChain::certain).containsExactly(true);
+    assertThat(DroppingChain.ofAdverts(Firewall.parse(UFW), first))
+        .extracting(DroppingChain::certain)
         .containsExactly(true);
-    assertThat(AdvertDroppingChain.of(Firewall.parse(UFW), first))
-        .extracting(AdvertDroppingChain::certain)
-        .containsExactly(true);
-    assertThat(nft(first, "drop", "ct state 0x8 ip protocol 112 accept")).isEmpty();
+    assertThat(nft(first, "drop", "ct state new ip protocol 112 accept")).isEmpty();
+  }
+
+  @Test
+  void theSyncPortIsFollowedBothWays() {
+    var peer = new InetSocketAddress(PEER, 8849);
+    var rules = new ArrayList<>(UFW);
+    rules.add(rules.indexOf(":ufw-not-local - [0:0]"), ":ufw-user-input - [0:0]");
+    rules.set(rules.indexOf(":OUTPUT ACCEPT [0:0]"), ":OUTPUT DROP [0:0]");
+    assertThat(
+            DroppingChain.betweenDirectors(Firewall.parse(rules), Protocol.TCP, OWN, peer, "eth0"))
+        .allMatch(DroppingChain::certain)
+        .extracting(DroppingChain::remedy)
+        .containsExactly(
+            "ufw allow proto tcp from 192.0.2.2 to any port 8849",
+            "ufw allow out proto tcp from any to 192.0.2.2 port 8849");
+
+    var _ = nft(IN, "drop", "ip saddr 192.0.2.2 udp dport 8849 accept");
+    assertThat(
+            kernel.inside(() ->
+                DroppingChain.betweenDirectors(Firewall.read(), Protocol.UDP, OWN, peer, "eth0")))
+        .isEmpty();
+  }
+
+  @Test
+  void aPublishedPortIsFollowedToItsContainer() {
+    Firewall firewall =
+        Firewall.parse(
+            List.of(
+                "*nat",
+                ":PREROUTING ACCEPT [0:0]",
+                "-A PREROUTING -p tcp -m tcp --dport 80 -j DNAT --to-destination 172.17.0.2:8080",
+                "*filter",
+                ":INPUT DROP [0:0]",
+                ":FORWARD DROP [0:0]"));
+    Diversion diversion = firewall.diversion(OWN, 80).orElseThrow();
+    assertThat(diversion.receiver()).isEqualTo("172.17.0.2:8080");
+    assertThat(DroppingChain.ofLocalServer(firewall, OWN, 80, diversion))
+        .extracting(DroppingChain::remedy)
+        .containsExactly("iptables -I FORWARD -p tcp --dport 8080 -j ACCEPT");
+    assertThat(firewall.diversion(OWN, 81)).isEmpty();
+    assertThat(DroppingChain.ofLocalServer(firewall, OWN, 81, null))
+        .extracting(DroppingChain::remedy)
+        .containsExactly("iptables -I INPUT -p tcp --dport 81 -j ACCEPT");
   }
 }

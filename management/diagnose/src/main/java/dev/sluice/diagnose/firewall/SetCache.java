@@ -1,0 +1,100 @@
+package dev.sluice.diagnose.firewall;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * The named sets of the firewall, each of which is read only when a service's packet reaches a rule
+ * with it. Of a large set only a summary is kept, and that is used for an hour, so a long list of
+ * bans costs a daemon neither memory nor the time to list it every minute. The class is not
+ * thread-safe.
+ *
+ * <p>A program may fill an empty set at any time, and so may a rule, so every packet may be in such
+ * a set. The same goes for a set that cannot be read.
+ */
+public final class SetCache {
+  private static final int MAX_ELEMENTS = 1_000;
+  private static final int SUMMARY_RANGES = 256;
+  private static final Duration SLOW = Duration.ofMillis(500);
+  private static final Duration KEPT = Duration.ofHours(1);
+
+  private final LongSupplier nanoClock;
+  private final Map<String, Entry> entries = new HashMap<>();
+  private final Set<String> filledByRules = new HashSet<>();
+
+  /** The rows of a set, and the time until which they stand for it. */
+  private record Entry(List<List<Match>> rows, long untilNanos) {}
+
+  /** Creates an empty cache that takes the time from this clock. */
+  public SetCache(LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+  }
+
+  /** Forgets everything but the recent summaries, before the rules are read again. */
+  void expire() {
+    long now = nanoClock.getAsLong();
+    entries.values().removeIf(entry -> entry.untilNanos - now <= 0);
+    filledByRules.clear();
+  }
+
+  void markFilledByRules(String name) {
+    filledByRules.add(name);
+  }
+
+  /** Returns the rows of a set, which {@code read} lists if necessary. */
+  List<List<Match>> rows(String name, List<Field> fields, Supplier<List<List<Match>>> read) {
+    Entry entry = entries.get(name + fields);
+    if (entry == null) {
+      long begun = nanoClock.getAsLong();
+      List<List<Match>> rows = read.get();
+      boolean large = rows.size() > MAX_ELEMENTS;
+      boolean open = rows.isEmpty() || filledByRules.contains(name) || (large && fields.size() > 1);
+      var kept = new ArrayList<>(large ? summarize(merge(rows)) : rows);
+      if (open) {
+        kept.add(Collections.nCopies(fields.size(), Match.PERHAPS));
+      }
+      entry = new Entry(merge(kept), until(begun, large));
+      entries.put(name + fields, entry);
+    }
+    return entry.rows;
+  }
+
+  /** Returns the entries of a map, or none if it is large. */
+  List<?> entries(String name, Supplier<List<?>> read) {
+    long begun = nanoClock.getAsLong();
+    List<?> all = entries.containsKey(name) ? List.of() : read.get();
+    entries.putIfAbsent(name, new Entry(List.of(), until(begun, all.size() > MAX_ELEMENTS)));
+    return all.size() > MAX_ELEMENTS ? List.of() : all;
+  }
+
+  private long until(long begun, boolean large) {
+    boolean costly = large || nanoClock.getAsLong() - begun > SLOW.toNanos();
+    return costly ? begun + KEPT.toNanos() : begun;
+  }
+
+  /** Keeps a sample of what is in the set, and for one field also a sample of what is not. */
+  private static List<List<Match>> summarize(List<List<Match>> rows) {
+    if (rows.getFirst().size() > 1) {
+      return rows.subList(0, SUMMARY_RANGES);
+    }
+    Match all = rows.getFirst().getFirst();
+    Ranges outside = all.not().certain().sample(SUMMARY_RANGES);
+    return List.of(
+        List.of(new Match(all.certain().sample(SUMMARY_RANGES), Ranges.ALL.minus(outside))));
+  }
+
+  /** Joins the rows of a single field into one row. */
+  static List<List<Match>> merge(List<List<Match>> rows) {
+    return rows.isEmpty() || rows.getFirst().size() > 1
+        ? List.copyOf(rows)
+        : List.of(List.of(Match.any(rows.stream().map(List::getFirst).toList())));
+  }
+}
