@@ -161,8 +161,23 @@ class ClusterPairTest {
     }
   }
 
+  /** The firewall has no rule for the service, so the host's stack could send no reset. */
   @Test
   @Order(4)
+  void theClientsOfAServerWithoutPowerAreReset() {
+    awaitPair();
+    HeldConnections held = HeldConnections.hold(pair.client, VIP, 80, 1, 8);
+    pair.lan.isolate(web2);
+    try {
+      assertThat(held.kept().get(80)).isBetween(1, 7);
+      assertThat(held.log()).contains("reset").doesNotContain("timed out");
+    } finally {
+      pair.lan.readmit(web2);
+    }
+  }
+
+  @Test
+  @Order(5)
   void clientsSurviveAPowerCutTheReturnAndADrain() {
     VirtualSwitch lan = pair.lan;
     LabHost client = pair.client;

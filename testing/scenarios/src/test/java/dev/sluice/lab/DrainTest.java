@@ -3,6 +3,7 @@ package dev.sluice.lab;
 import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.scenarios.DenyingFirewall;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -45,7 +46,8 @@ class DrainTest {
       LabWebServer.start(net.web(i), 80, 0);
     }
     LabDirector director =
-        LabDirector.sluice(net.director, Requirements.launcher(), SERVICE).start();
+        LabDirector.sluice(DenyingFirewall.on(net.director), Requirements.launcher(), SERVICE)
+            .start();
     director.awaitReal("10.97.2.11", "up");
     director.awaitReal("10.97.2.12", "up");
 

@@ -3,6 +3,7 @@ package dev.sluice.lab;
 import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.scenarios.DenyingFirewall;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -42,6 +43,7 @@ class DyingServerTest {
     Requirements.nginx();
     var net = DirectRouting.build(lab);
     net.webs.forEach(web -> LabNginx.web(web, 80));
+    var _ = DenyingFirewall.on(net.director.host());
     net.director.configure(DirectRouting.VRRP + SERVICE);
     net.startDirector();
 

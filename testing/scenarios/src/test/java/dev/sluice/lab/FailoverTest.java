@@ -3,6 +3,7 @@ package dev.sluice.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.scenarios.ConfigBlocks;
+import dev.sluice.scenarios.DenyingFirewall;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -73,8 +74,12 @@ class FailoverTest {
     for (LabHost host : List.of(power, spare)) {
       host.sysctl("net.ipv4.ip_forward", "1");
     }
-    LabDirector a = LabDirector.of(power, Requirements.sluice(), configuration(150, kind, adopt));
-    LabDirector b = LabDirector.of(spare, Requirements.sluice(), configuration(100, kind, adopt));
+    LabDirector a =
+        LabDirector.of(
+            DenyingFirewall.on(power), Requirements.sluice(), configuration(150, kind, adopt));
+    LabDirector b =
+        LabDirector.of(
+            DenyingFirewall.on(spare), Requirements.sluice(), configuration(100, kind, adopt));
     a.start();
     b.start();
     a.awaitMaster("web", VIP);

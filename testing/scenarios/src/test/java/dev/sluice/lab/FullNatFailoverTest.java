@@ -3,6 +3,7 @@ package dev.sluice.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.scenarios.ConfigBlocks;
+import dev.sluice.scenarios.DenyingFirewall;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,7 +74,8 @@ class FullNatFailoverTest {
       LabHost host = near.join(lab.host(name), "10.96.1." + number + "/24");
       far.join(host, "eth1", "10.96.2." + number + "/24");
       host.sysctl("net.ipv4.ip_forward", "1");
-      return LabDirector.of(host, Requirements.sluice(), configuration(priority, kind, kind));
+      return LabDirector.of(
+          DenyingFirewall.on(host), Requirements.sluice(), configuration(priority, kind, kind));
     }
 
     /** The first service may have another kind than the others. */

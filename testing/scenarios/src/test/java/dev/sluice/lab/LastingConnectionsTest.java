@@ -3,6 +3,7 @@ package dev.sluice.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.scenarios.ConfigBlocks;
+import dev.sluice.scenarios.DenyingFirewall;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,8 +55,10 @@ class LastingConnectionsTest {
     Path key = lab.folder("key").resolve("sync.key");
     LabHost power = director(lab, near, far, "a", 1);
     LabHost spare = director(lab, near, far, "b", 2);
-    LabDirector a = LabDirector.of(power, Requirements.sluice(), configuration(150, key));
-    LabDirector b = LabDirector.of(spare, Requirements.sluice(), configuration(100, key));
+    LabDirector a =
+        LabDirector.of(DenyingFirewall.on(power), Requirements.sluice(), configuration(150, key));
+    LabDirector b =
+        LabDirector.of(DenyingFirewall.on(spare), Requirements.sluice(), configuration(100, key));
     SyncKey.writeTo(key);
     a.start();
     b.start();

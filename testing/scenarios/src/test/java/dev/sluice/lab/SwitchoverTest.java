@@ -4,6 +4,7 @@ import static dev.sluice.lab.Phrases.phrases;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.scenarios.ConfigBlocks;
+import dev.sluice.scenarios.DenyingFirewall;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,8 +51,12 @@ class SwitchoverTest {
       HeldConnections.serve(web, HELD_PORT, 1);
     }
     Path key = lab.folder("key").resolve("sync.key");
-    LabDirector a = LabDirector.of(host(lab, lan, "a", 1), Requirements.sluice(), pair(150, key));
-    LabDirector b = LabDirector.of(host(lab, lan, "b", 2), Requirements.sluice(), pair(100, key));
+    LabDirector a =
+        LabDirector.of(
+            DenyingFirewall.on(host(lab, lan, "a", 1)), Requirements.sluice(), pair(150, key));
+    LabDirector b =
+        LabDirector.of(
+            DenyingFirewall.on(host(lab, lan, "b", 2)), Requirements.sluice(), pair(100, key));
     SyncKey.writeTo(key);
     a.start();
     a.awaitMaster("web", VIP);
@@ -133,12 +138,14 @@ class SwitchoverTest {
     VirtualSwitch lan = lab.segment("lan");
     LabDirector a =
         LabDirector.of(
-            host(lab, lan, "a", 1),
+            DenyingFirewall.on(host(lab, lan, "a", 1)),
             Requirements.sluice(),
             ConfigBlocks.instance(150, "1", VIP + "/24"));
     LabDirector b =
         LabDirector.of(
-            host(lab, lan, "b", 2), keepalived, ConfigBlocks.instance(100, "1", VIP + "/24"));
+            DenyingFirewall.on(host(lab, lan, "b", 2)),
+            keepalived,
+            ConfigBlocks.instance(100, "1", VIP + "/24"));
     a.start();
     a.awaitMaster("web", VIP);
     refused(

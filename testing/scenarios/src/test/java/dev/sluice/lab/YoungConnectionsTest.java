@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.scenarios.ConfigBlocks;
+import dev.sluice.scenarios.DenyingFirewall;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -86,6 +87,6 @@ class YoungConnectionsTest {
           """
               .formatted(VIP, PORT + i, KINDS.get(i)));
     }
-    return LabDirector.of(host, Requirements.sluice(), text.toString());
+    return LabDirector.of(DenyingFirewall.on(host), Requirements.sluice(), text.toString());
   }
 }

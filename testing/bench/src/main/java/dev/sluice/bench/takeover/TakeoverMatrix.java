@@ -5,6 +5,7 @@ import dev.sluice.bench.rig.Table;
 import dev.sluice.bench.rig.TunnelEnd;
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.LabHost;
+import dev.sluice.scenarios.DenyingFirewall;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -66,6 +67,9 @@ final class TakeoverMatrix {
         var address = new InetSocketAddress(InetAddress.ofLiteral(family.vip()), column.port());
         services.add(new ColumnLoad.Service(column, address, family::client));
       }
+    }
+    if (!columns.contains(MatrixColumn.HAPROXY)) {
+      network.directors.forEach(DenyingFirewall::on);
     }
     pair =
         columns.contains(MatrixColumn.HAPROXY)
