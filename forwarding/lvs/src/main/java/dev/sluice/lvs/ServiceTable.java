@@ -234,9 +234,7 @@ public record ServiceTable(List<Service> services, List<MarkRule> rules, Blocked
      * default. A failed server that is still in the table continues to get its packets.
      */
     DROP,
-    /**
-     * The entry is deleted. The host's TCP stack then resets the client, which can connect again.
-     */
+    /** The entry is deleted. The client then gets a reset, and can connect again. */
     RESET,
     /**
      * The entry is deleted, and the packet goes to another server as if it opened a new connection.

@@ -349,8 +349,8 @@ public enum ProblemCode {
       "use a kernel and permissions that allow eBPF and restart the daemon, or accept IPVS with 'lvs_plane ipvs' and 'sluice reload'"),
   FIREWALL_BYPASSED(
       WARNING,
-      "The firewall restricts the clients of a service, but eBPF forwards their packets before the firewall sees them. A bypassed redirect to a service is only a notice.",
-      "write the 'allow' or 'deny' lines that 'sluice doctor' shows, or set 'lvs_plane ipvs'"),
+      "The firewall restricts the clients of a service, but eBPF forwards their packets before the firewall sees them. Any other rule that may apply to a service, and a firewall that cannot be read, is only a notice.",
+      "replace the rule as 'sluice doctor' shows, or set 'lvs_plane ipvs'; 'lvs_plane xdp' ends the notice"),
   CONFIG_IGNORED(
       WARNING,
       "A line of the active configuration has an error, and is ignored.",

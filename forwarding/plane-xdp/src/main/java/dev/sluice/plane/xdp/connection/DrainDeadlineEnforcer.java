@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * programs end a busy connection at its next packet, but an idle connection sends none.
  *
  * <p>This class deletes the connection's entry, and builds a {@link TcpAckProbe} that makes the
- * client send an ACK. That ACK finds no entry and reaches the host's TCP stack, which resets the
- * connection. The periodic sweep of the connection table calls this class on the sweep thread.
+ * client send an ACK. That ACK finds no entry, and gets a reset. The periodic sweep of the
+ * connection table calls this class on the sweep thread.
  */
 public final class DrainDeadlineEnforcer {
   /** Limits the time that one tick takes. */

@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * clients. Without an entry, the server's packets are no longer translated, so a client that only
  * listens would wait for ever.
  *
- * <p>A {@link TcpAckProbe} makes the client send an ACK, which finds no entry, and which the host's
- * TCP stack resets. The probe itself ends nothing: if another director still forwards the
- * connection, the ACK goes there. Only {@link #of} may be called outside the sweep thread.
+ * <p>A {@link TcpAckProbe} makes the client send an ACK, which finds no entry, and gets a reset.
+ * The probe itself ends nothing: if another director still forwards the connection, the ACK goes
+ * there. Only {@link #of} may be called outside the sweep thread.
  */
 public final class ExpiredConnectionTracker {
   /**
