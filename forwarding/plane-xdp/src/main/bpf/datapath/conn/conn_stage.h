@@ -509,12 +509,14 @@ static __always_inline void conn_request_init(struct conn_request *req, struct p
 /*
  * Returns whether an unknown TCP segment must not be reset, because the firewall translates its connection or conntrack
  * has yet to be queried. The reply direction alone proves nothing, because conntrack adopts the daemon's probes of idle
- * clients. conn_admit() has already asked about a segment that may open a connection.
+ * clients. conn_admit() may have asked already, and used up the result, if the segment may open a connection or comes
+ * from port 20.
  */
 __noinline int conn_may_be_translated(struct conn_request *req)
 {
 	return req && !DRY_RUN && config.features & FEATURE_KERNEL_CT &&
 	       req->protocol == IPPROTO_TCP && !conn_event_may_open(req->event) &&
+	       (__u16)(req->flow.key >> 32) != FTP_DATA_PORT_BE &&
 	       kernel_ct_has_or_unknown(req->flow.key, KERNEL_CT_TRANSLATED);
 }
 

@@ -18,6 +18,7 @@
 #ifndef SLUICE_RESET_H
 #define SLUICE_RESET_H
 
+#include "../conn/conn_open.h"
 #include "../icmp/icmp_send.h"
 #include "rewrite.h"
 #include "route.h"
@@ -53,7 +54,9 @@ static __always_inline bool reset_applies_to(CTX_TYPE *ctx, struct icmp_error_sp
 	struct bpf_fib_lookup *fib = fib_scratch();
 	int routing;
 
-	if (!fib || !tcp->ack || tcp->syn || tcp->rst || reset_has_socket(ctx, ip, tcp, ipv6))
+	/* No service has a client from port 20, which is that of a server's data connections in active FTP. */
+	if (!fib || !tcp->ack || tcp->syn || tcp->rst || tcp->source == FTP_DATA_PORT_BE ||
+	    reset_has_socket(ctx, ip, tcp, ipv6))
 		return false;
 	fib->family = ipv6 ? FAMILY_IPV6 : FAMILY_IPV4;
 	fib->l4_protocol = IPPROTO_TCP;
