@@ -103,7 +103,9 @@ final class NetfilterCheck {
     // IPVS masquerades only with this sysctl, so the servers then certainly rely on the rule.
     boolean masquerades = bypass.kind() == Kind.MASQUERADED;
     boolean relied =
-        masquerades && facts.kernel().sysctl("net.ipv4.vs.conntrack").equals(Optional.of("1"));
+        masquerades
+            && bypass.certain()
+            && facts.kernel().sysctl("net.ipv4.vs.conntrack").equals(Optional.of("1"));
     findings.add(
         new DoctorFinding(
                 exposes || relied ? Level.FAIL : Level.WARN,

@@ -35,7 +35,7 @@ final class FirewallProblems {
     Set<String> named = new HashSet<>();
     for (FirewallBypass bypass : bypasses) {
       Kind kind = bypass.kind();
-      boolean notice = kind == Kind.STEERED || (kind.isDependence() && !chosen);
+      boolean notice = kind.isDependence() && !chosen;
       if (kind == Kind.RESTRICTED || (notice && named.add(bypass.cause()))) {
         byVip.computeIfAbsent(bypass.vip(), _ -> new ArrayList<>()).add(bypass);
       }
@@ -46,13 +46,13 @@ final class FirewallProblems {
   private static Problem problem(List<FirewallBypass> found) {
     FirewallBypass first = found.getFirst();
     int others = found.size() - 1;
-    boolean stays = first.kind() == Kind.RESTRICTED || first.kind() == Kind.STEERED;
+    boolean stays = first.kind() == Kind.RESTRICTED;
     Problem problem =
         ProblemCode.FIREWALL_BYPASSED.of(
             Subject.address(first.vip()),
             first.factWithEbpf()
                 + (others == 0 ? "" : " (and " + others + " more, see sluice doctor)"),
             first.remedy() + (stays ? "" : ACKNOWLEDGE));
-    return first.kind() == Kind.RESTRICTED ? problem : problem.with(Severity.NOTICE);
+    return stays ? problem : problem.with(Severity.NOTICE);
   }
 }

@@ -30,6 +30,7 @@ public final class FirewallRulePoller {
   private final BackgroundPoll poll = BackgroundPoll.onNewThreads("sluice-firewall", MINUTE_NANOS);
   private volatile List<Problem> problems = List.of();
   private volatile @Nullable FirewallNat translation;
+  private volatile @Nullable Configuration audited;
   private volatile SetCache sets = new SetCache(System::nanoTime);
 
   public FirewallRulePoller() {}
@@ -62,7 +63,11 @@ public final class FirewallRulePoller {
     try (var host = new LiveHostNetworkState()) {
       var audit = new FirewallAudit(firewall, configuration, plan.rules(), host, services);
       boolean chosen = configuration.global().lvs().lvsPlane() == PlaneWish.XDP;
-      problems = FirewallProblems.of(audit.bypasses(), chosen);
+      // A listing that fails once must not end a warning.
+      if (firewall.unreadable() == null || !configuration.equals(audited) || problems.isEmpty()) {
+        problems = FirewallProblems.of(audit.bypasses(), chosen);
+      }
+      audited = configuration;
     } catch (SyscallException _) {
       // The interfaces could not be listed, so the last result stays until the next poll.
     }

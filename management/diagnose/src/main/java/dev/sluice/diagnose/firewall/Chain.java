@@ -4,6 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A chain of nftables or iptables.
@@ -36,6 +37,7 @@ record Chain(
     final String family;
     final String name;
     final Map<String, Chain> chains = new LinkedHashMap<>();
+    private @Nullable Boolean setsMarks;
 
     Table(String tool, String family, String name) {
       this.tool = tool;
@@ -49,6 +51,13 @@ record Chain(
 
     boolean sees(boolean ipv6) {
       return !family.equals("arp") && !family.equals(ipv6 ? "ip" : "ip6");
+    }
+
+    boolean setsMarks() {
+      if (setsMarks == null) {
+        setsMarks = rules().flatMap(rule -> rule.all(Rule.SetMark.class)).findAny().isPresent();
+      }
+      return setsMarks;
     }
 
     Stream<Rule> rules() {

@@ -27,9 +27,6 @@ final class ChainWalk {
   /** The priority at which conntrack gives a packet its state. */
   private static final int CONNTRACK = -200;
 
-  /** Ends a walk through chains that call each other too often. */
-  private static final long MAX_STEPS = 5_000_000;
-
   /** What has happened to the packet, in the order of the walk. */
   final List<Event> events = new ArrayList<>();
 
@@ -43,7 +40,7 @@ final class ChainWalk {
   final Set<Ranges> ports = Collections.newSetFromMap(new IdentityHashMap<>());
 
   /** A measure of the work so far. */
-  long steps;
+  long steps = 1;
 
   private final Firewall firewall;
   private final Packet packet;
@@ -80,11 +77,11 @@ final class ChainWalk {
     this.ownDevices = ownDevices;
   }
 
-  /** Walks through all chains on the packet's path, except those of bridges. */
-  ChainWalk run() {
+  /** Walks through all chains on the packet's path, and those of bridges only on request. */
+  ChainWalk run(boolean bridges) {
     return run(
         firewall.chains(packet.path(), packet.ipv6()).stream()
-            .filter(chain -> !chain.table().family.equals("bridge"))
+            .filter(chain -> bridges || !chain.table().family.equals("bridge"))
             .toList());
   }
 
@@ -105,7 +102,7 @@ final class ChainWalk {
         && other.hook().equals(chain.hook())
         && !(other.table().equals(chain.table()) && other.name().equals(chain.name()))
         && !other.rules().isEmpty()
-        && other.table().rules().anyMatch(rule -> rule.all(SetMark.class).findAny().isPresent());
+        && other.table().setsMarks();
   }
 
   private void forgetMarksIf(boolean races) {
@@ -119,11 +116,6 @@ final class ChainWalk {
   /** Returns the addresses whose packets are dropped for sure. */
   Ranges blocked() {
     return Ranges.ALL.minus(Ranges.union(passed.values())).minus(diverted);
-  }
-
-  /** Returns whether the walk has been given up, so that its results prove nothing. */
-  boolean isExhausted() {
-    return steps > MAX_STEPS;
   }
 
   private void hook(Chain chain) {
@@ -195,7 +187,7 @@ final class ChainWalk {
     var run = new Run(chain);
     Map<State, Ranges> current = entering;
     for (Rule rule : chain.rules()) {
-      if (current.isEmpty() || isExhausted()) {
+      if (current.isEmpty() || steps > FirewallAudit.MAX_STEPS) {
         break;
       }
       run.next = new HashMap<>();
@@ -225,7 +217,7 @@ final class ChainWalk {
     }
 
     void apply(Rule rule, State entering, Ranges addresses, boolean reachedForSure) {
-      steps += 1 + addresses.bounds().size() / 16;
+      steps += 1 + addresses.bounds().size() / 256;
       State state = entering;
       Ranges some = addresses;
       boolean certain = reachedForSure;
@@ -343,6 +335,8 @@ final class ChainWalk {
       } else if ((field == Field.STATE || field == Field.STATUS) && state.untracked) {
         now = seen.with(field, field == Field.STATE ? field.of("untracked") : Ranges.ALL);
       } else if (field.name().endsWith("_PORT")) {
+        // A mask would cut a range of ports into too many parts.
+        now = test.mask() == -1 ? seen : seen.with(field, Ranges.ALL);
         ports.add(row.get(i).certain());
         ports.add(row.get(i).possible());
       }

@@ -2,17 +2,16 @@ package dev.sluice.diagnose.firewall;
 
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.address.VirtualAddress;
-import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.global.ApiSettings;
 import dev.sluice.config.model.global.Cluster;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.diagnose.firewall.AuditedService.Server;
-import dev.sluice.diagnose.firewall.Packet.Path;
-import dev.sluice.diagnose.firewall.Packet.Phase;
 import dev.sluice.diagnose.firewall.Rule.Change;
 import dev.sluice.diagnose.firewall.Rule.Effect;
+import dev.sluice.diagnose.firewall.Rule.SetMark;
+import dev.sluice.diagnose.firewall.Rule.Step;
 import dev.sluice.diagnose.firewall.Rule.Test;
 import dev.sluice.diagnose.host.HostNetworkState;
 import dev.sluice.linux.netlink.InterfaceAddress;
@@ -31,14 +30,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Works out who the clients of a service can be, and which packets IPVS would handle for them. */
+/** Works out who the clients of a service can be, where they arrive, and what they connect to. */
 final class ClientPaths {
   /** The sources that no client has. */
   private static final String MARTIANS4 = "0.0.0.0/8 127.0.0.0/8 169.254.0.0/16 224.0.0.0/3";
@@ -49,11 +46,19 @@ final class ClientPaths {
   private static final Set<Integer> DIRECTOR_PORTS =
       Set.of(22, 68, 179, 546, 3784, 4784, 8848, 8849, 9090);
 
+  private static final Ranges ALL_PORTS = Ranges.of(1).upTo(Ranges.of(65_535));
+
   private static final Pattern CONTAINER_DEVICE =
       Pattern.compile(
           "docker\\d+|docker_gwbridge|br-\\p{XDigit}{12}|(virbr|cni|podman|cali|lxc|lxd|sluice-).*");
 
   final Set<Integer> directorPorts = new HashSet<>(DIRECTOR_PORTS);
+
+  /** Whether clients may arrive through a bridge, whose own chains then see them. */
+  final boolean hasBridge;
+
+  private final List<String> devices;
+  private final List<String> unnumbered = new ArrayList<>();
   private final Firewall firewall;
   private final List<MarkRule> markRules;
   private final HostNetworkState host;
@@ -69,13 +74,6 @@ final class ClientPaths {
   /** What the clients of a service connect to. {@code vip} is the first of the addresses. */
   record Target(
       InetAddress vip, Ranges addresses, Protocol protocol, Ranges ports, Ranges sources) {}
-
-  /**
-   * A part of the way of a service's packets.
-   *
-   * @param server the server that the packets go to or come from, or null for a client's request
-   */
-  record Leg(Packet packet, Phase phase, @Nullable Server server) {}
 
   ClientPaths(
       Firewall firewall,
@@ -109,6 +107,11 @@ final class ClientPaths {
       api.listeners().forEach(listener -> directorPorts.add(listener.port()));
     }
     readInterfaces();
+    devices = links.values().stream().distinct().toList();
+    hasBridge =
+        host.links().stream()
+            .anyMatch(
+                l -> "bridge".equals(l.kind()) && !CONTAINER_DEVICE.matcher(l.name()).matches());
   }
 
   private void readInterfaces() {
@@ -122,11 +125,13 @@ final class ClientPaths {
         noClients.merge(!address.ipv4(), network(address), Ranges::or);
       } else if (!name.equals("lo") && !address.address().isLinkLocalAddress()) {
         links.put(address, name);
+      } else if (!name.equals("lo") && !name.startsWith("veth")) {
+        unnumbered.add(name);
       }
     }
     // Docker's rules may be there before its bridge. They masquerade what leaves by another way.
-    for (Rule rule : firewall.rules(false).toList()) {
-      Ranges sources = FirewallMarkRule.selected(rule, Field.SOURCE);
+    for (Rule rule : firewall.changingRules(false)) {
+      Ranges sources = rule.selects(Field.SOURCE);
       if (!sources.equals(Ranges.ALL)
           && rule.all(Change.class).anyMatch(change -> change.effect() == Effect.SOURCE_NAT)
           && rule.all(Test.class).anyMatch(test -> avoidsMissingBridge(test, names.values()))) {
@@ -180,27 +185,19 @@ final class ClientPaths {
 
   /** Returns the interfaces that have an address, except those of containers. */
   List<String> devices() {
-    return links.values().stream().distinct().toList();
+    return devices;
   }
 
   /** Returns the interfaces on which clients of a VIP may arrive, the expected one first. */
   List<@Nullable String> devices(InetAddress vip) {
-    Stream<String> connected =
-        links.entrySet().stream()
-            .filter(link -> !network(link.getKey()).and(Ranges.of(vip)).isEmpty())
-            .map(Map.Entry::getValue);
     List<@Nullable String> all = new ArrayList<>();
-    Stream.of(Stream.ofNullable(vipDevices.get(vip)), connected, devices().stream())
-        .flatMap(Function.identity())
-        .distinct()
-        .forEach(all::add);
-    return all.isEmpty() ? Collections.singletonList(null) : all;
-  }
-
-  /** Returns whether clients may arrive through a bridge, whose own chains then see them. */
-  boolean hasBridge() {
-    return host.links().stream()
-        .anyMatch(l -> "bridge".equals(l.kind()) && !CONTAINER_DEVICE.matcher(l.name()).matches());
+    Optional.ofNullable(vipDevices.get(vip)).ifPresent(all::add);
+    links.forEach((address, name) ->
+        all.addAll(network(address).meets(Ranges.of(vip)) ? List.of(name) : List.of()));
+    // A router may send an announced VIP over a link that has only a link-local address.
+    all.addAll(
+        all.isEmpty() ? Stream.concat(devices.stream(), unnumbered.stream()).toList() : devices);
+    return all.isEmpty() ? Collections.singletonList(null) : all.stream().distinct().toList();
   }
 
   boolean isLocal(Server server) {
@@ -210,74 +207,66 @@ final class ClientPaths {
   /** Returns what the {@code match} lines of a service select, or else the rules for its mark. */
   List<Target> targets(VirtualServer.Key service) {
     if (service.mark() == 0) {
-      Ranges ports = service.port() == 0 ? range(Ports.ALL) : Ranges.of(service.port());
+      Ranges ports = service.port() == 0 ? ALL_PORTS : Ranges.of(service.port());
       InetAddress vip = service.address();
       return List.of(new Target(vip, Ranges.of(vip), service.protocol(), ports, Ranges.ALL));
     }
-    List<Map<Field, Ranges>> selections = matchLines(service);
-    if (selections.isEmpty()) {
-      selections = FirewallMarkRule.setting(firewall, service).map(ClientPaths::selection).toList();
-    }
+    List<Rule> selections = matchLines(service);
     var all = new ArrayList<Target>();
-    for (Map<Field, Ranges> selection : selections) {
-      Function<Field, Ranges> of = field -> selection.getOrDefault(field, Ranges.ALL);
-      Ranges ports = of.apply(Field.DESTINATION_PORT).and(range(Ports.ALL));
-      addresses(of.apply(Field.DESTINATION), service.ipv6())
-          .forEach((vip, addresses) ->
-              Stream.of(Protocol.values())
-                  .filter(p -> !of.apply(Field.PROTOCOL).and(Ranges.of(p.number())).isEmpty())
-                  .forEach(
-                      p -> all.add(new Target(vip, addresses, p, ports, of.apply(Field.SOURCE)))));
+    for (Rule rule : selections.isEmpty() ? firewall.marking(service) : selections) {
+      Ranges ports = rule.selects(Field.DESTINATION_PORT).and(ALL_PORTS);
+      for (Protocol protocol : Protocol.values()) {
+        if (rule.selects(Field.PROTOCOL).meets(Ranges.of(protocol.number()))) {
+          addresses(rule.selects(Field.DESTINATION), service.ipv6())
+              .forEach((vip, some) ->
+                  all.add(new Target(vip, some, protocol, ports, rule.selects(Field.SOURCE))));
+        }
+      }
     }
     return all;
   }
 
-  /** Returns whether the service's {@code match} lines select everything that a rule may mark. */
-  boolean matchLinesCover(VirtualServer.Key service, Rule rule) {
-    Map<Field, Ranges> marked = selection(rule);
-    // The lines differ in one field, as those of a rule with several ports do.
-    for (Field varying : marked.keySet()) {
-      List<Ranges> covered =
-          matchLines(service).stream()
-              .filter(line ->
-                  line.keySet().stream()
-                      .allMatch(f ->
-                          f == varying
-                              || marked
-                                  .getOrDefault(f, Ranges.ALL)
-                                  .minus(line.getOrDefault(f, Ranges.ALL))
-                                  .isEmpty()))
-              .map(line -> line.getOrDefault(varying, Ranges.ALL))
-              .toList();
-      if (marked.getOrDefault(varying, Ranges.ALL).minus(Ranges.union(covered)).isEmpty()) {
-        return true;
+  /** Returns whether a rule may give a service's mark to more than its {@code match} lines do. */
+  boolean marksMore(Rule rule, VirtualServer.Key service) {
+    List<Rule> lines = service.mark() == 0 ? List.of() : matchLines(service);
+    if (lines.isEmpty() || rule.all(SetMark.class).noneMatch(set -> set.maySet(service.mark()))) {
+      return false;
+    }
+    // The lines may differ in one field, as those for a rule with several ports do.
+    for (Field varying : FirewallMarkRule.FIELDS) {
+      Ranges left = rule.selects(varying);
+      for (Rule line : lines) {
+        if (FirewallMarkRule.FIELDS.stream()
+            .allMatch(f -> f == varying || rule.selects(f).minus(line.selects(f)).isEmpty())) {
+          left = left.minus(line.selects(varying));
+        }
+      }
+      if (left.isEmpty()) {
+        return false;
       }
     }
-    return false;
+    return true;
   }
 
-  private static Map<Field, Ranges> selection(Rule rule) {
-    return FirewallMarkRule.FIELDS.stream()
-        .collect(Collectors.toMap(field -> field, field -> FirewallMarkRule.selected(rule, field)));
-  }
-
-  private List<Map<Field, Ranges>> matchLines(VirtualServer.Key service) {
-    return markRules.stream()
-        .filter(r -> r.mark() == service.mark() && (r.ipVersion() == 6) == service.ipv6())
-        .map(r ->
-            Map.of(
-                Field.IN_DEVICE, r.device().isEmpty() ? Ranges.ALL : Field.devices(r.device()),
-                Field.SOURCE, range(r.source()),
-                Field.DESTINATION, range(r.destination()),
-                Field.PROTOCOL,
-                    r.protocol() == null ? Ranges.ALL : Ranges.of(r.protocol().number()),
-                Field.SOURCE_PORT,
-                    r.sourcePorts().equals(Ports.ALL) ? Ranges.ALL : range(r.sourcePorts()),
-                Field.DESTINATION_PORT,
-                    r.destinationPorts().equals(Ports.ALL)
-                        ? Ranges.ALL
-                        : range(r.destinationPorts())))
-        .toList();
+  /** Returns the {@code match} lines of a service in the form of firewall rules. */
+  private List<Rule> matchLines(VirtualServer.Key service) {
+    var lines = new ArrayList<Rule>();
+    for (MarkRule line : markRules) {
+      if (line.mark() == service.mark() && (line.ipVersion() == 6) == service.ipv6()) {
+        Protocol only = line.protocol();
+        List<Step> tests =
+            List.of(
+                Test.is(Field.IN_DEVICE, line.device().isEmpty() ? "*" : line.device()),
+                Test.of(Field.SOURCE, range(line.source()), false),
+                Test.of(Field.DESTINATION, range(line.destination()), false),
+                Test.of(
+                    Field.PROTOCOL, only == null ? Ranges.ALL : Ranges.of(only.number()), false),
+                Test.of(Field.SOURCE_PORT, range(line.sourcePorts()), false),
+                Test.of(Field.DESTINATION_PORT, range(line.destinationPorts()), false));
+        lines.add(new Rule("", () -> "", tests));
+      }
+    }
+    return lines;
   }
 
   private static Ranges range(@Nullable Prefix prefix) {
@@ -285,7 +274,9 @@ final class ClientPaths {
   }
 
   private static Ranges range(Ports ports) {
-    return Ranges.of(Math.max(1, ports.first())).upTo(Ranges.of(ports.last()));
+    return ports.equals(Ports.ALL)
+        ? Ranges.ALL
+        : Ranges.of(ports.first()).upTo(Ranges.of(ports.last()));
   }
 
   /** Returns this host's addresses among some destinations one by one, or else all as one. */
@@ -293,7 +284,7 @@ final class ClientPaths {
     Map<InetAddress, Ranges> found = new LinkedHashMap<>();
     Stream.concat(
             vipDevices.keySet().stream(), links.keySet().stream().map(InterfaceAddress::address))
-        .filter(a -> a instanceof Inet6Address == ipv6 && !destinations.and(Ranges.of(a)).isEmpty())
+        .filter(a -> a instanceof Inet6Address == ipv6 && destinations.meets(Ranges.of(a)))
         .forEach(address -> found.put(address, Ranges.of(address)));
     return !found.isEmpty() || destinations.isEmpty()
         ? found
@@ -302,100 +293,7 @@ final class ClientPaths {
             destinations);
   }
 
-  /** Returns the clients' requests as they arrive. */
-  Leg request(Target target, int port, @Nullable String device, Phase phase) {
-    return new Leg(
-        Packet.of(
-                Path.INPUT,
-                target.vip instanceof Inet6Address,
-                target.protocol.number(),
-                phase,
-                Field.SOURCE)
-            .with(Field.IN_DEVICE, device)
-            .with(Field.DESTINATION, target.addresses)
-            .with(Field.DESTINATION_PORT, Ranges.of(port))
-            .with(Field.DESTINATION_TYPE, "local"),
-        phase,
-        null);
-  }
-
-  /** Returns the requests as IPVS would send them to a server. */
-  Leg toServer(Target target, int port, Server server, Phase phase) {
-    boolean ipv6 = target.vip instanceof Inet6Address;
-    boolean sameFamily = server.address() instanceof Inet6Address == ipv6;
-    Packet packet = Packet.of(Path.OUTPUT, ipv6, target.protocol.number(), phase, Field.SOURCE);
-    if (server.method() == ForwardingMethod.TUN) {
-      int protocol =
-          switch (server.tunnel().type()) {
-            case IPIP -> ipv6 ? 41 : 4;
-            case GRE -> 47;
-            case GUE -> Protocol.UDP.number();
-          };
-      packet =
-          Packet.of(
-                  Path.OUTPUT,
-                  server.address() instanceof Inet6Address,
-                  protocol,
-                  Phase.FIRST,
-                  Field.UNKNOWN)
-              .with(
-                  Field.SOURCE,
-                  Ranges.union(
-                      own.stream()
-                          .filter(a ->
-                              a instanceof Inet6Address == server.address() instanceof Inet6Address)
-                          .map(Ranges::of)
-                          .toList()))
-              .with(Field.DESTINATION, Ranges.of(server.address()))
-              .with(
-                  Field.DESTINATION_PORT,
-                  protocol == Protocol.UDP.number() ? Ranges.of(server.tunnel().port()) : null)
-              .with(Field.DESTINATION_TYPE, "unicast");
-    } else if (server.method().translates()) {
-      packet =
-          packet
-              .with(Field.DESTINATION, sameFamily ? Ranges.of(server.address()) : null)
-              .with(Field.DESTINATION_PORT, Ranges.of(server.port() == 0 ? port : server.port()))
-              .with(Field.DESTINATION_TYPE, "unicast")
-              .with(Field.SOURCE_TYPE, "unicast");
-    } else {
-      packet =
-          packet
-              .with(Field.DESTINATION, target.addresses)
-              .with(Field.DESTINATION_PORT, Ranges.of(port))
-              .with(Field.DESTINATION_TYPE, "local")
-              .with(Field.SOURCE_TYPE, "unicast");
-    }
-    return new Leg(
-        packet
-            .with(Field.OUT_DEVICE, deviceOf(server))
-            .with(Field.SERVICE_ADDRESS, target.addresses)
-            .with(Field.SERVICE_PORT, Ranges.of(port)),
-        phase,
-        server);
-  }
-
-  /** Returns a NAT server's replies, before or after IPVS has given them the service's address. */
-  Leg reply(
-      Path path, Target target, int port, @Nullable String device, Server server, Phase phase) {
-    boolean before = path.isIncoming();
-    return new Leg(
-        Packet.of(
-                path,
-                target.vip instanceof Inet6Address,
-                target.protocol.number(),
-                phase,
-                Field.DESTINATION)
-            .with(Field.IN_DEVICE, deviceOf(server))
-            .with(Field.OUT_DEVICE, device)
-            .with(Field.SOURCE, before ? Ranges.of(server.address()) : target.addresses)
-            .with(Field.SOURCE_PORT, Ranges.of(before && server.port() != 0 ? server.port() : port))
-            .with(Field.DESTINATION_TYPE, "unicast"),
-        phase,
-        server);
-  }
-
-  private @Nullable String deviceOf(Server server) {
+  @Nullable String deviceOf(Server server) {
     return routes
         .computeIfAbsent(
             server.address(),

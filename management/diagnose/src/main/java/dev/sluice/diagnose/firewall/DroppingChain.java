@@ -163,7 +163,8 @@ public record DroppingChain(String location, boolean certain, String proof, Stri
   }
 
   private static boolean mayDrop(ChainWalk.Event event) {
-    return event.step().equals(Verdict.DROP) || event.step().equals(Change.UNKNOWN);
+    return event.step().equals(Verdict.DROP)
+        || (event.step() instanceof Change change && change.effect() == Rule.Effect.UNKNOWN);
   }
 
   private static String iptables(Table table) {

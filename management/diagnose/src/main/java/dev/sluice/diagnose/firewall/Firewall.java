@@ -1,9 +1,11 @@
 package dev.sluice.diagnose.firewall;
 
 import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.diagnose.firewall.Chain.Table;
 import dev.sluice.diagnose.firewall.Rule.Change;
 import dev.sluice.diagnose.firewall.Rule.Effect;
+import dev.sluice.diagnose.firewall.Rule.SetMark;
 import dev.sluice.diagnose.firewall.Rule.Step;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.NetfilterHook;
@@ -15,13 +17,13 @@ import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +37,8 @@ public final class Firewall {
   private static final int MAX_LISTING_BYTES = 4 << 20;
 
   private final List<Table> tables = new ArrayList<>();
+  private final Map<Boolean, List<Rule>> changing = new HashMap<>();
+  private final Map<List<?>, List<Chain>> paths = new HashMap<>();
   private List<NetfilterHook> hooks = List.of();
   private @Nullable String unreadable;
   private boolean hidesNat;
@@ -83,7 +87,9 @@ public final class Firewall {
   private void readTables(Tools tools, SetCache sets) throws IOException {
     List<NetfilterHook> foreign =
         hooks.stream()
-            .filter(hook -> !hook.family().equals("arp") && !hook.table().startsWith("sluice_"))
+            .filter(hook ->
+                !hook.family().equals("arp")
+                    && !(hook.family() + " " + hook.table()).startsWith("inet sluice_"))
             .toList();
     var nft = new NftParser(tools, sets);
     if (foreign.stream().anyMatch(hook -> !hook.legacy())) {
@@ -178,19 +184,40 @@ public final class Firewall {
     return tables.isEmpty() && unreadable == null;
   }
 
-  /** Returns the rules that can apply to one IP version. */
-  Stream<Rule> rules(boolean ipv6) {
-    return tables.stream().filter(table -> table.sees(ipv6)).flatMap(Table::rules);
+  /** Returns the rules that change or mark packets of one IP version. */
+  List<Rule> changingRules(boolean ipv6) {
+    Ranges family = Ranges.of(ipv6 ? 6 : 4);
+    return changing.computeIfAbsent(
+        ipv6,
+        _ ->
+            tables.stream()
+                .filter(table -> table.sees(ipv6))
+                .flatMap(Table::rules)
+                .filter(rule ->
+                    rule.steps().stream()
+                        .anyMatch(s -> s instanceof Change || s instanceof SetMark))
+                .filter(rule -> rule.selects(Field.FAMILY).meets(family))
+                .toList());
+  }
+
+  /** Returns the rules that may give packets the mark of a service. */
+  List<Rule> marking(VirtualServer.Key service) {
+    return changingRules(service.ipv6()).stream()
+        .filter(rule -> rule.all(SetMark.class).anyMatch(set -> set.maySet(service.mark())))
+        .toList();
   }
 
   /** Returns the chains that the hooks call for a packet, in their order. */
   List<Chain> chains(Packet.Path path, boolean ipv6) {
-    return tables.stream()
-        .filter(table -> table.sees(ipv6))
-        .flatMap(table -> table.chains.values().stream())
-        .filter(chain -> path.position(chain) >= 0)
-        .sorted(Comparator.comparingInt(path::position).thenComparingInt(Chain::priority))
-        .toList();
+    return paths.computeIfAbsent(
+        List.of(path, ipv6),
+        _ ->
+            tables.stream()
+                .filter(table -> table.sees(ipv6))
+                .flatMap(table -> table.chains.values().stream())
+                .filter(chain -> path.position(chain) >= 0)
+                .sorted(Comparator.comparingInt(path::position).thenComparingInt(Chain::priority))
+                .toList());
   }
 
   /** Returns the interfaces of a chain at the hook ingress or egress, or none if unknown. */
@@ -203,28 +230,20 @@ public final class Firewall {
 
   /** Returns the kinds of NAT that the firewall does, or may do in a table that is unreadable. */
   public FirewallNat translation() {
-    Set<Effect> effects =
-        tables.stream()
-            .flatMap(Table::rules)
-            .flatMap(rule -> rule.all(Change.class))
-            .map(Change::effect)
-            .collect(Collectors.toSet());
-    boolean unknown =
-        hidesNat
-            || tables.stream()
-                .filter(table -> table.chains.values().stream().anyMatch(Chain::nat))
-                .flatMap(Table::rules)
-                .anyMatch(rule -> rule.steps().contains(Change.UNKNOWN));
-    return new FirewallNat(
-        unknown || effects.contains(Effect.SOURCE_NAT),
-        unknown || effects.contains(Effect.DESTINATION_NAT));
+    List<Change> changes =
+        tables.stream().flatMap(Table::rules).flatMap(rule -> rule.all(Change.class)).toList();
+    Predicate<Effect> does =
+        effect ->
+            hidesNat
+                || changes.stream().anyMatch(c -> c.effect() == effect || c.equals(Change.HIDDEN));
+    return new FirewallNat(does.test(Effect.SOURCE_NAT), does.test(Effect.DESTINATION_NAT));
   }
 
   /** Names a rule that gives outgoing connections this address as their source. */
   public Optional<String> sourceNatTo(InetAddress address) {
     Predicate<Change> gives =
         c -> c.effect() == Effect.SOURCE_NAT && c.address().equals(Ranges.of(address));
-    return rules(address instanceof Inet6Address)
+    return changingRules(address instanceof Inet6Address).stream()
         .filter(rule -> rule.all(Change.class).anyMatch(gives))
         .findFirst()
         .map(Rule::cause);
@@ -233,7 +252,7 @@ public final class Firewall {
   /** Returns the rule that sends TCP connections for this host's address and port elsewhere. */
   public Optional<Diversion> diversion(InetAddress address, int port) {
     Packet packet = Packet.opening(Packet.Path.INPUT, Protocol.TCP.number(), address, port);
-    for (ChainWalk.Event event : new ChainWalk(this, packet, List.of()).run().events) {
+    for (ChainWalk.Event event : new ChainWalk(this, packet, List.of()).run(false).events) {
       if (event.step() instanceof Change(Effect effect, Ranges to, Ranges ports)
           && effect == Effect.DESTINATION_NAT) {
         int next = ports.size().equals(BigInteger.ONE) ? ports.first().intValue() : port;

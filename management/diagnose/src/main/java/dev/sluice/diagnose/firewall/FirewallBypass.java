@@ -2,8 +2,8 @@ package dev.sluice.diagnose.firewall;
 
 import dev.sluice.config.model.forwarding.FullNat;
 import java.net.InetAddress;
+import java.util.EnumSet;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /**
  * A way in which the firewall treats, or may treat, the packets of a service, and which the eBPF
@@ -11,11 +11,21 @@ import java.util.stream.Collectors;
  *
  * @param vip the address to which these clients connect
  * @param cause the chain with the deciding rule or policy, or the table that cannot be read
+ * @param certain false if the rule may not apply, or applies to few clients
  * @param lines the {@code allow} or {@code deny} lines with the same effect, or for a closed
  *     service the command that opens it; empty if there are no such lines, or too many
  */
 public record FirewallBypass(
-    AuditedService service, InetAddress vip, Kind kind, String cause, List<String> lines) {
+    AuditedService service,
+    InetAddress vip,
+    Kind kind,
+    String cause,
+    boolean certain,
+    List<String> lines) {
+  FirewallBypass(AuditedService service, InetAddress vip, Kind kind, String cause) {
+    this(service, vip, kind, cause, true, List.of());
+  }
+
   /** What the firewall does, in the order of importance. */
   public enum Kind {
     /** It admits some clients and not others, or closes this very service. */
@@ -27,10 +37,9 @@ public record FirewallBypass(
     STEERED("the firewall may send other packets to %s"),
     /** It writes to a header, or sets a mark by which the kernel chooses a route. */
     CHANGED("the firewall changes the packets of %s, or their route"),
-    /** It admits clients on some interfaces and not on others. */
-    BY_INTERFACE("the firewall admits the clients of %s only on some interfaces"),
-    /** It opens only a part of the ports or addresses that the service covers. */
-    BY_PORT("the firewall admits the clients of %s only on some ports or addresses"),
+    /** It denies by default, and opens only a part of what the service covers. */
+    PARTLY_OPEN(
+        "the firewall admits the clients of %s only on some interfaces, ports or addresses"),
     /** It denies by default, and has a rule for some service, or lets another one pass. */
     CLOSED("the firewall admits no client of %s"),
     /** It may drop packets, by a test that cannot be evaluated. */
@@ -55,15 +64,21 @@ public record FirewallBypass(
 
     /** Returns whether {@code allow} and {@code deny} lines take the place of such rules. */
     boolean filters() {
-      return this == RESTRICTED
-          || this == DEFAULT_DENIAL
-          || (compareTo(BY_INTERFACE) >= 0 && compareTo(UNKNOWN) <= 0);
+      return EnumSet.of(RESTRICTED, PARTLY_OPEN, CLOSED, UNKNOWN, DEFAULT_DENIAL).contains(this);
     }
+  }
+
+  FirewallBypass as(Kind other) {
+    return new FirewallBypass(service, vip, other, cause, certain, lines);
   }
 
   /** Says what the firewall does, and names the rule. */
   public String fact() {
-    return kind.text.formatted(service.name()) + " (" + cause + ")";
+    return (certain ? "" : "sluice cannot rule out that ")
+        + kind.text.formatted(service.name())
+        + " ("
+        + cause
+        + ")";
   }
 
   /** Says what the firewall does, and that it has no effect with eBPF. */
@@ -79,18 +94,19 @@ public record FirewallBypass(
 
   /** Says what replaces the rules with eBPF. */
   public String replacement() {
-    String quoted = lines.stream().map(line -> "'" + line + "'").collect(Collectors.joining(", "));
+    boolean known = kind == Kind.RESTRICTED && !lines.isEmpty();
+    String access = "'" + (known ? String.join("', '", lines) : "allow NET' or 'deny NET") + "'";
     return switch (kind) {
-      case RESTRICTED, BY_INTERFACE, CLOSED, DEFAULT_DENIAL, SERVER_CLOSED ->
-          "write %s into its virtual_server"
-              .formatted(
-                  kind == Kind.RESTRICTED && !lines.isEmpty()
-                      ? quoted
-                      : "'allow NET' or 'deny NET'");
+      case RESTRICTED, CLOSED, DEFAULT_DENIAL, SERVER_CLOSED ->
+          "write " + access + " into its virtual_server";
       case UNKNOWN ->
-          "write 'allow NET' or 'deny NET' into its virtual_server, and for a rate limit max_new_connections_per_client";
-      case BY_PORT ->
-          "limit the service to the open ports with a fwmark service and its match lines";
+          "write "
+              + access
+              + " into its virtual_server, or for a rate limit max_new_connections_per_client";
+      case PARTLY_OPEN ->
+          "write "
+              + access
+              + " into its virtual_server, or narrow it with a fwmark service and match lines";
       case MASQUERADED ->
           "write 'lb_kind FNAT' (" + FullNat.CAVEAT + "), or let the servers route through a VIP";
       case REDIRECTED -> "remove the rule, or exempt the service from it";
@@ -100,7 +116,8 @@ public record FirewallBypass(
               : "add match lines for everything that the rule marks";
       case CHANGED ->
           "make the change on a router or on the servers, as 'advmss' in a route does for the MSS";
-      case UNJUDGED -> "make sure that the service does not need those rules";
+      case UNJUDGED ->
+          "make sure that the service does not need those rules (to read them, sluice needs root, nft and iptables-save)";
     };
   }
 

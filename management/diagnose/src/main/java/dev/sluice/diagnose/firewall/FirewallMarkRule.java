@@ -39,33 +39,9 @@ public record FirewallMarkRule(String cause, List<String> matches) {
 
   /** Returns the rules that may give packets the mark of a service. */
   public static List<FirewallMarkRule> of(Firewall firewall, VirtualServer.Key service) {
-    return setting(firewall, service)
+    return firewall.marking(service).stream()
         .map(rule -> new FirewallMarkRule(rule.cause(), lines(rule, service.ipv6())))
         .toList();
-  }
-
-  static Stream<Rule> setting(Firewall firewall, VirtualServer.Key service) {
-    Ranges family = Ranges.of(service.ipv6() ? 6 : 4);
-    return firewall
-        .rules(service.ipv6())
-        .filter(rule -> rule.all(SetMark.class).anyMatch(set -> set.maySet(service.mark())))
-        .filter(rule -> !selected(rule, Field.FAMILY).and(family).isEmpty());
-  }
-
-  /**
-   * Returns the values of a field that a rule may select, which are all if it has no plain test.
-   */
-  static Ranges selected(Rule rule, Field field) {
-    return rule.steps().stream()
-        .takeWhile(Test.class::isInstance)
-        .map(Test.class::cast)
-        .filter(test -> isPlain(test) && test.fields().getFirst() == field)
-        .map(test -> test.rows().get().getFirst().getFirst().possible())
-        .reduce(Ranges.ALL, Ranges::and);
-  }
-
-  private static boolean isPlain(Test test) {
-    return test.fields().size() == 1 && test.mask() == -1 && !test.negated() && !test.named();
   }
 
   /** Returns one line for each combination of values, because a keyword takes only one value. */
@@ -75,13 +51,13 @@ public record FirewallMarkRule(String cause, List<String> matches) {
             && rule.all(Test.class)
                 .allMatch(test -> {
                   Field field = test.fields().getFirst();
-                  return isPlain(test)
+                  return test.isPlain()
                       && (field == Field.FAMILY || FIELDS.contains(field))
                       && !test.rows().get().getFirst().getFirst().equals(Match.PERHAPS);
                 });
     List<String> lines = List.of("match");
     for (Field field : FIELDS) {
-      Ranges values = selected(rule, field);
+      Ranges values = rule.selects(field);
       if (!values.equals(Ranges.ALL)) {
         String keyword = " " + KEYWORDS.get(FIELDS.indexOf(field)) + " ";
         List<String> shorter = lines;

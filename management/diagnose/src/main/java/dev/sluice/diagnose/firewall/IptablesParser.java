@@ -212,11 +212,11 @@ final class IptablesParser {
     return plain ? new Test(field, -1, not, rows, true) : Test.PERHAPS;
   }
 
-  private List<List<Match>> read(String name) {
+  private @Nullable List<List<Match>> read(String name) {
     String saved = Objects.requireNonNullElse(tools.run(List.of("ipset", "save", name)), "");
     if (!Pattern.compile("create \\S+ (hash:ip|hash:net|bitmap:ip) ").matcher(saved).lookingAt()
         || Pattern.compile(" (nomatch|netmask|bitmask)").matcher(saved).find()) {
-      return List.of();
+      return null;
     }
     return saved
         .lines()

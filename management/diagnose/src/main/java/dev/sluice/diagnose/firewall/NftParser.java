@@ -61,6 +61,7 @@ final class NftParser {
   private final Firewall.Tools tools;
   private final SetCache sets;
   private final Map<String, Table> tables = new LinkedHashMap<>();
+  private final Map<String, List<?>> maps = new HashMap<>();
   private final Map<String, String> texts = new HashMap<>();
 
   /** The rules with a part of iptables, which the JSON only names. */
@@ -129,7 +130,7 @@ final class NftParser {
   }
 
   private String quote(String handle) {
-    if (texts.isEmpty()) {
+    if (texts.putIfAbsent("", "") == null) { // Even a listing that fails is tried only once.
       String listing = tools.run(List.of("nft", "-a", "-s", "--terse", "list", "ruleset"));
       String of = "";
       // A rule with an anonymous chain takes several lines, and has its handle in the last one.
@@ -159,7 +160,7 @@ final class NftParser {
         sets.markFilledByRules(table + " " + text(body, "set"));
         steps.add(Test.PERHAPS); // It fails if the set is full, or by its own limit.
       }
-      case "xt" -> steps.add(text(body, "type").equals("match") ? Test.PERHAPS : Change.UNKNOWN);
+      case "xt" -> steps.add(text(body, "type").equals("match") ? Test.PERHAPS : Change.HIDDEN);
       case "vmap" -> verdictMap(fields(get(body, "key")), get(body, "data"));
       case "mangle" -> mangle(get(body, "key"), get(body, "value"));
       case "notrack" -> steps.add(new Notrack());
@@ -187,6 +188,7 @@ final class NftParser {
               Verdict.Kind.valueOf(kind.toUpperCase(Locale.ROOT)),
               text(get(statement, kind), "target"));
       case "continue" -> Test.NEVER;
+      case "" -> Change.HIDDEN; // such as an anonymous chain, which is listed as text
       default -> Change.UNKNOWN;
     };
   }
@@ -213,7 +215,11 @@ final class NftParser {
     } else if (right instanceof String name && name.startsWith("@")) {
       String set = table + " " + name;
       Supplier<List<List<Match>>> rows =
-          () -> sets.rows(set, fields, () -> rows(fields, elements("set", set)));
+          () ->
+              sets.rows(
+                  set,
+                  fields,
+                  () -> elements("set", set) instanceof List<?> all ? rows(fields, all) : null);
       steps.add(new Test(fields, mask, operator.equals("!="), rows, true));
     } else {
       List<?> elements = kind(right).equals("set") ? items(get(right, "set")) : single(right);
@@ -223,10 +229,10 @@ final class NftParser {
   }
 
   /** Lists a set or a map, which is named by its family, its table and its name with an at sign. */
-  private List<?> elements(String kind, String name) {
+  private @Nullable List<?> elements(String kind, String name) {
     String[] words = name.replace("@", "").split(" ", 3);
     List<?> listing = list("list", kind, words[0], words[1], words[2]);
-    return listing.isEmpty() ? listing : items(get(get(listing.getLast(), kind), "elem"));
+    return listing.isEmpty() ? null : items(get(get(listing.getLast(), kind), "elem"));
   }
 
   private void verdictMap(List<Field> fields, @Nullable Object data) {
@@ -236,7 +242,7 @@ final class NftParser {
           Map<Step, List<Object>> keys = new LinkedHashMap<>();
           for (Object entry :
               data instanceof String
-                  ? sets.entries(map, () -> elements("map", map))
+                  ? maps.computeIfAbsent(map, _ -> sets.entries(map, () -> elements("map", map)))
                   : items(get(data, "set"))) {
             keys.computeIfAbsent(verdict(items(entry).getLast()), _ -> new ArrayList<>())
                 .add(items(entry).getFirst());
@@ -344,7 +350,7 @@ final class NftParser {
     }
     Field field = field(key);
     if (field == Field.MARK) {
-      steps.add(mark(value));
+      steps.add(value instanceof Number mark ? new SetMark(0, mark.longValue()) : SetMark.UNKNOWN);
     } else if (field == Field.DESTINATION) {
       steps.add(new Change(Effect.REWRITE, target(field, value), Ranges.ALL));
     } else if (field == Field.DESTINATION_PORT) {
@@ -354,28 +360,6 @@ final class NftParser {
     } else {
       steps.add(kind(key).matches("payload|tcp option") ? Change.OTHER : Change.UNKNOWN);
     }
-  }
-
-  /** Folds a constant, or bitwise operations on the old mark. */
-  private static SetMark mark(@Nullable Object value) {
-    List<?> operands = items(get(value, kind(value)));
-    if (value instanceof Number constant) {
-      return new SetMark(0, constant.longValue());
-    } else if (text(get(value, "meta"), "key").equals("mark")) {
-      return new SetMark(-1, 0L);
-    }
-    SetMark inner = operands.size() == 2 ? mark(operands.getFirst()) : SetMark.UNKNOWN;
-    Long flip = inner.flip();
-    if (flip == null || !(operands.getLast() instanceof Number number)) {
-      return SetMark.UNKNOWN;
-    }
-    long bits = number.longValue();
-    return switch (kind(value)) {
-      case "&" -> new SetMark(inner.keep() & bits, flip & bits);
-      case "|" -> new SetMark(inner.keep() & ~bits, flip | bits);
-      case "^" -> new SetMark(inner.keep(), flip ^ bits);
-      default -> SetMark.UNKNOWN;
-    };
   }
 
   private void nat(Effect effect, @Nullable Object body) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param open the field of the open address, or {@link Field#UNKNOWN}
  */
-record Packet(Path path, boolean ipv6, Field open, Map<Field, Ranges> values) {
+record Packet(Path path, boolean ipv6, Phase phase, Field open, Map<Field, Ranges> values) {
   static final int VRRP = 112;
 
   /** The ways through netfilter. IPVS takes requests after INPUT, and replies amid forwarding. */
@@ -86,27 +86,37 @@ record Packet(Path path, boolean ipv6, Field open, Map<Field, Ranges> values) {
     values.put(Field.OUT_DEVICE, Ranges.ALL.minus(Field.devices("lo")));
     if (path.isIncoming()) {
       values.put(Field.REVERSE_PATH, Ranges.of(1));
+    }
+    if (path.isIncoming() || (open == Field.SOURCE && protocol != VRRP)) {
       values.put(Field.SOURCE_TYPE, Field.SOURCE_TYPE.of("unicast"));
     }
     if (protocol == Protocol.TCP.number() || protocol == VRRP) {
       values.put(Field.FRAGMENT, Ranges.of(0, 0x4000)); // at most "don't fragment"
     }
-    return new Packet(path, ipv6, open, values);
+    return new Packet(path, ipv6, phase, open, values);
   }
 
   /** Returns the first packets that any source sends to an address and a port. */
   static Packet opening(Path path, int protocol, InetAddress address, int port) {
     return of(path, address instanceof Inet6Address, protocol, Phase.FIRST, Field.SOURCE)
-        .with(Field.DESTINATION, Ranges.of(address))
+        .to(Ranges.of(address), port, path == Path.INPUT ? "local" : "unicast");
+  }
+
+  Packet to(Ranges addresses, int port, String routeType) {
+    return with(Field.DESTINATION, addresses)
         .with(Field.DESTINATION_PORT, Ranges.of(port))
-        .with(Field.DESTINATION_TYPE, path == Path.INPUT ? "local" : "unicast");
+        .with(Field.DESTINATION_TYPE, routeType);
+  }
+
+  Packet from(Ranges addresses, int port) {
+    return with(Field.SOURCE, addresses).with(Field.SOURCE_PORT, Ranges.of(port));
   }
 
   /** Returns a copy with other values of a field, which are unknown if they are null. */
   Packet with(Field field, @Nullable Ranges others) {
     Map<Field, Ranges> copy = new EnumMap<>(values);
     copy.compute(field, (_, _) -> others);
-    return new Packet(path, ipv6, open, copy);
+    return new Packet(path, ipv6, phase, open, copy);
   }
 
   /** Returns a copy with one value of a field, unless that is null. */
@@ -128,7 +138,7 @@ record Packet(Path path, boolean ipv6, Field open, Map<Field, Ranges> values) {
       return listed;
     }
     Ranges own = values.getOrDefault(field, Ranges.ALL).masked(mask);
-    return own.and(listed.possible()).isEmpty()
+    return !own.meets(listed.possible())
         ? Match.NO
         : own.minus(listed.certain()).isEmpty() ? Match.YES : Match.PERHAPS;
   }

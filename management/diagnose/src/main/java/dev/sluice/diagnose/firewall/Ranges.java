@@ -97,8 +97,7 @@ record Ranges(List<BigInteger> bounds) {
 
   /** Returns the next number after this one at which the set begins or ends, or a huge one. */
   int nextBound(int number) {
-    int at = Collections.binarySearch(bounds, BigInteger.valueOf(number));
-    at = at >= 0 ? at + 1 : -at - 1;
+    int at = count(BigInteger.valueOf(number), 1);
     boolean fits = at < bounds.size() && bounds.get(at).bitLength() < Integer.SIZE;
     return fits ? bounds.get(at).intValue() : Integer.MAX_VALUE;
   }
@@ -149,21 +148,28 @@ record Ranges(List<BigInteger> bounds) {
     return isEmpty() || other.isEmpty() ? this : filter(other, false);
   }
 
+  boolean meets(Ranges other) {
+    return !and(other).isEmpty();
+  }
+
+  /** Counts the bounds below a number. One that equals it counts as {@code equal}, 0 or 1. */
+  private int count(BigInteger number, int equal) {
+    int at = Collections.binarySearch(bounds, number);
+    return at >= 0 ? at + equal : -at - 1;
+  }
+
   /** Returns the addresses of this set that are inside the other set, or those outside it. */
   private Ranges filter(Ranges other, boolean inside) {
     var result = new ArrayList<BigInteger>();
-    int i = 0;
-    int j = 0;
-    while (i < bounds.size()) {
-      int order = j == other.bounds.size() ? -1 : bounds.get(i).compareTo(other.bounds.get(j));
-      BigInteger at = order <= 0 ? bounds.get(i) : other.bounds.get(j);
-      i += order <= 0 ? 1 : 0;
-      j += order >= 0 ? 1 : 0;
+    List<BigInteger> cuts = other.bounds;
+    // Whole runs of bounds are copied, so that a long list of bans costs little for each ban.
+    for (int j = inside ? 0 : -1; j < cuts.size(); j += 2) {
+      int from = j < 0 ? 0 : count(cuts.get(j), 1);
+      int to = j + 1 == cuts.size() ? bounds.size() : count(cuts.get(j + 1), 0);
       // After an odd number of bounds, the position is within a range.
-      boolean kept = i % 2 == 1 && (j % 2 == 1) == inside;
-      if (kept != (result.size() % 2 == 1)) {
-        result.add(at);
-      }
+      result.addAll(from % 2 == 1 ? List.of(cuts.get(j)) : List.of());
+      result.addAll(bounds.subList(from, to));
+      result.addAll(to % 2 == 1 ? List.of(cuts.get(j + 1)) : List.of());
     }
     return new Ranges(result);
   }

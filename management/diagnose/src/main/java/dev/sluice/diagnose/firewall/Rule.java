@@ -49,6 +49,11 @@ record Rule(String location, Supplier<String> text, List<Step> steps) {
       return of(field, field.parse(symbol), false);
     }
 
+    /** Returns whether the test lists the values of one field in the rule itself. */
+    boolean isPlain() {
+      return fields.size() == 1 && mask == -1 && !negated && !named;
+    }
+
     /** Returns whether the test selects packets by their destination address or port. */
     boolean namesDestination() {
       return !negated
@@ -98,6 +103,9 @@ record Rule(String location, Supplier<String> text, List<Step> steps) {
   record Change(Effect effect, Ranges address, Ranges port) implements Step {
     static final Change OTHER = new Change(Effect.REWRITE, Ranges.NONE, Ranges.NONE);
     static final Change UNKNOWN = new Change(Effect.UNKNOWN, Ranges.NONE, Ranges.NONE);
+
+    /** Stands for statements that a listing does not show, which may also be NAT. */
+    static final Change HIDDEN = new Change(Effect.UNKNOWN, Ranges.ALL, Ranges.ALL);
   }
 
   /** What a {@link Change} does. NAT ends the chain. */
@@ -113,6 +121,17 @@ record Rule(String location, Supplier<String> text, List<Step> steps) {
   /** Names the rule for a message. */
   String cause() {
     return location + ": " + (steps.isEmpty() ? "policy drop" : "'" + text.get() + "'");
+  }
+
+  /** Returns the values of a field that the rule may select; all, unless a plain test says so. */
+  Ranges selects(Field field) {
+    Ranges values = Ranges.ALL;
+    for (int i = 0; i < steps.size() && steps.get(i) instanceof Test test; i++) {
+      if (test.isPlain() && test.fields.getFirst() == field) {
+        values = values.and(test.rows.get().getFirst().getFirst().possible());
+      }
+    }
+    return values;
   }
 
   <T extends Step> Stream<T> all(Class<T> kind) {

@@ -7,9 +7,11 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The named sets of the firewall, each of which is read only when a service's packet reaches a rule
@@ -23,7 +25,6 @@ import java.util.function.Supplier;
 public final class SetCache {
   private static final int MAX_ELEMENTS = 1_000;
   private static final int SUMMARY_RANGES = 256;
-  private static final Duration SLOW = Duration.ofMillis(500);
   private static final Duration KEPT = Duration.ofHours(1);
 
   private final LongSupplier nanoClock;
@@ -49,35 +50,35 @@ public final class SetCache {
     filledByRules.add(name);
   }
 
-  /** Returns the rows of a set, which {@code read} lists if necessary. */
-  List<List<Match>> rows(String name, List<Field> fields, Supplier<List<List<Match>>> read) {
+  /** Returns the rows of a set. {@code read} lists them if necessary, or returns null. */
+  List<List<Match>> rows(
+      String name, List<Field> fields, Supplier<@Nullable List<List<Match>>> read) {
     Entry entry = entries.get(name + fields);
     if (entry == null) {
-      long begun = nanoClock.getAsLong();
-      List<List<Match>> rows = read.get();
+      List<List<Match>> listed = read.get();
+      List<List<Match>> rows = Objects.requireNonNullElse(listed, List.of());
       boolean large = rows.size() > MAX_ELEMENTS;
-      boolean open = rows.isEmpty() || filledByRules.contains(name) || (large && fields.size() > 1);
       var kept = new ArrayList<>(large ? summarize(merge(rows)) : rows);
-      if (open) {
+      if (rows.isEmpty() || filledByRules.contains(name) || (large && fields.size() > 1)) {
         kept.add(Collections.nCopies(fields.size(), Match.PERHAPS));
       }
-      entry = new Entry(merge(kept), until(begun, large));
+      entry = new Entry(merge(kept), until(listed));
       entries.put(name + fields, entry);
     }
     return entry.rows;
   }
 
-  /** Returns the entries of a map, or none if it is large. */
-  List<?> entries(String name, Supplier<List<?>> read) {
-    long begun = nanoClock.getAsLong();
-    List<?> all = entries.containsKey(name) ? List.of() : read.get();
-    entries.putIfAbsent(name, new Entry(List.of(), until(begun, all.size() > MAX_ELEMENTS)));
-    return all.size() > MAX_ELEMENTS ? List.of() : all;
+  /** Returns the entries of a map, or none if it is large. Call it once for each listing. */
+  List<?> entries(String name, Supplier<@Nullable List<?>> read) {
+    List<?> all = entries.containsKey(name) ? null : read.get();
+    entries.putIfAbsent(name, new Entry(List.of(), until(all)));
+    return all == null || all.size() > MAX_ELEMENTS ? List.of() : all;
   }
 
-  private long until(long begun, boolean large) {
-    boolean costly = large || nanoClock.getAsLong() - begun > SLOW.toNanos();
-    return costly ? begun + KEPT.toNanos() : begun;
+  /** A set that cannot be listed may well be too large for that. */
+  private long until(@Nullable List<?> listed) {
+    boolean costly = listed == null || listed.size() > MAX_ELEMENTS;
+    return nanoClock.getAsLong() + (costly ? KEPT.toNanos() : 0);
   }
 
   /** Keeps a sample of what is in the set, and for one field also a sample of what is not. */

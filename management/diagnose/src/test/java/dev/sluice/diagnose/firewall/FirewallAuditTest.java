@@ -238,8 +238,8 @@ class FirewallAuditTest {
         "DROP # -A INPUT -s 203.0.113.1/32 -j ACCEPT # RESTRICTED allow 203.0.113.1",
         "DROP # -A INPUT -s 192.0.2.12/32 -j ACCEPT # DEFAULT_DENIAL",
         "DROP # -A INPUT -p tcp -m multiport --dports 80,5000:6000 -j ACCEPT # open",
-        "DROP # -A INPUT -i eth1 -j ACCEPT # BY_INTERFACE",
-        "ACCEPT # -A INPUT -i eth1 -j DROP # BY_INTERFACE",
+        "DROP # -A INPUT -i eth1 -j ACCEPT # PARTLY_OPEN",
+        "ACCEPT # -A INPUT -i eth1 -j DROP # PARTLY_OPEN",
         "ACCEPT # -A INPUT -s 192.0.2.0/24 -p 112 -j ACCEPT # open",
         "ACCEPT # -A INPUT -s 127.0.0.0/8 ! -i lo -j DROP; -A INPUT -f -j DROP; -A INPUT -i eth0 -s 10.0.0.0/24 -j DROP # open",
         "ACCEPT # -A INPUT -p tcp -m tcp ! --tcp-flags FIN,SYN,RST,ACK SYN -m state --state NEW -j DROP # open",
@@ -270,7 +270,7 @@ class FirewallAuditTest {
         "accept # tcp dport 5432 ip saddr != @office counter drop # RESTRICTED allow 203.0.113.0/24",
         "drop # ip saddr . tcp dport { 203.0.113.1 . 5432, 203.0.113.2 . 22 } accept # RESTRICTED allow 203.0.113.1",
         "accept # ip saddr vmap { 203.0.113.2 : drop, 203.0.113.3 : accept } # RESTRICTED deny 203.0.113.2",
-        "drop # tcp dport vmap @ports # open",
+        "drop # udp dport vmap @ports; th dport vmap @ports; tcp dport vmap @ports # open",
         "drop # ip saddr 192.0.2.12 meta l4proto 112 accept; ip saddr 192.0.2.12 tcp dport 8849 accept # DEFAULT_DENIAL",
         "drop # tcp dport 5432 drop # RESTRICTED deny 0.0.0.0/0",
         "drop # tcp dport > 1024 meta mark set 1 accept # open",
@@ -280,11 +280,11 @@ class FirewallAuditTest {
         "accept # tcp flags syn limit rate over 10/second drop # UNKNOWN",
         "accept # tcp flags rst drop # UNKNOWN",
         "accept # rt type 0 drop; fib saddr . iif oif missing drop; ct state invalid drop # open",
-        "accept # tcp dport 22 jump { accept; }; ip saddr 203.0.113.2 drop # RESTRICTED deny 203.0.113.2",
+        "accept # tcp dport 22 jump { accept; } # STEERED",
         "accept # ct state ! established,related ip saddr 203.0.113.2 drop # RESTRICTED deny 203.0.113.2",
         "accept # ct state established ip saddr 203.0.113.2 drop # RESTRICTED deny 203.0.113.2",
         "accept # ip saddr @empty drop # UNKNOWN",
-        "accept # meta mark set meta mark | 4; meta mark & 4 == 4 ip saddr 203.0.113.2 drop # RESTRICTED deny 203.0.113.2",
+        "accept # meta mark set 6; meta mark & 4 == 4 ip saddr 203.0.113.2 drop # RESTRICTED deny 203.0.113.2",
         "accept # tcp flags syn tcp option maxseg size set 1360 # CHANGED",
         "accept # tcp dport 81 tcp dport set 5432 # STEERED",
       })
@@ -308,7 +308,8 @@ class FirewallAuditTest {
         "filter hook ingress device eth0 priority 0 # meta protocol arp accept; ip saddr 203.0.113.2 drop # # RESTRICTED deny 203.0.113.2",
         "filter hook ingress device lo priority 0 # drop # # open",
         "filter hook forward priority 0; policy drop # ct state established accept # # open",
-        "filter hook forward priority 0; policy drop # # # DEFAULT_DENIAL",
+        "filter hook forward priority 0; policy drop # # tcp dport 5432 accept # DEFAULT_DENIAL",
+        "filter hook forward priority 0; policy drop # ct state established accept; ip daddr 203.0.113.0/24 accept # # UNKNOWN",
         "filter hook postrouting priority 0 # ip daddr 203.0.113.2 drop # # RESTRICTED",
       })
   void otherHooks(String hook, @Nullable String rules, @Nullable String before, String expected) {
@@ -352,6 +353,16 @@ class FirewallAuditTest {
     iptables("nft", "filter", "INPUT ACCEPT", "-A INPUT -s 203.0.113.2 -j DROP");
     assertThat(result()).as("iptables alone").isEqualTo("RESTRICTED deny 203.0.113.2");
 
+    kernel.nft("");
+    outputs.clear();
+    outputs.putAll(Map.of("iptables-nft-save", Optional.empty(), "xtables", Optional.empty()));
+    iptables(
+        "nft",
+        "nat",
+        "PREROUTING ACCEPT",
+        "-A PREROUTING -p tcp --dport 81 -j DNAT --to 192.0.2.10:5432");
+    assertThat(result()).as("nft alone").isEqualTo("STEERED");
+
     outputs.clear();
     kernel.nft(
         "table inet f { flags dormant; chain i { type filter hook input priority 0; ip saddr 203.0.113.2 drop; }; }");
@@ -370,6 +381,7 @@ class FirewallAuditTest {
             "*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -m set --match-set banned src -j DROP"));
     outputs.put("ipset", Optional.empty());
     assertThat(result()).isEqualTo("UNKNOWN");
+    nanos = Duration.ofHours(1).toNanos();
     outputs.put("ipset", Optional.of("create banned hash:net family inet\nadd banned 10.9.0.0/16"));
     assertThat(result()).isEqualTo("RESTRICTED deny 10.9.0.0/16");
   }
@@ -390,6 +402,23 @@ class FirewallAuditTest {
       assertThat(result()).isEqualTo("RESTRICTED");
     }
     assertThat(commands).filteredOn(command -> command.contains("list set")).hasSize(2);
+  }
+
+  @Test
+  void thousandsOfBansLeaveRoomForManyServices() {
+    for (int port = 1; port <= 20; port++) {
+      file += SERVICE.replace("10 5432", "10 " + port);
+    }
+    iptables(
+        "legacy",
+        "filter",
+        "INPUT ACCEPT",
+        IntStream.range(0, 2_000)
+            .mapToObj(i -> "-A INPUT -s 198.18.%d.%d -j DROP".formatted(i / 100, i % 100 * 2))
+            .collect(Collectors.joining("\n")));
+    assertThat(audit().bypasses())
+        .hasSize(21)
+        .allMatch(bypass -> bypass.kind() == Kind.RESTRICTED && bypass.lines().isEmpty());
   }
 
   @Test
@@ -444,13 +473,14 @@ class FirewallAuditTest {
   @CsvSource(
       delimiter = '#',
       value = {
-        "drop # tcp dport { 80, 443 } accept # BY_PORT",
+        "drop # tcp dport { 80, 443 } accept # PARTLY_OPEN",
         "accept # ip saddr 203.0.113.2 tcp dport vmap { 5432 : drop } # RESTRICTED deny 203.0.113.2",
         "accept # tcp dport @databases ip saddr 203.0.113.2 drop # RESTRICTED deny 203.0.113.2",
         "accept # udp dport > 60000 udp dport < 60002 ip saddr 203.0.113.2 drop # RESTRICTED deny 203.0.113.2",
         "drop # ip saddr 203.0.113.1 tcp dport { 22, 179, 9180 } accept # DEFAULT_DENIAL",
+        "accept # tcp dport & 3 == 0 drop # UNKNOWN",
         "accept # tcp dport 22 ip saddr { 203.0.113.2, 203.0.113.4 } drop # open",
-        "accept # tcp dport 22 ip saddr != @office drop # BY_PORT",
+        "accept # tcp dport 22 ip saddr != @office drop # PARTLY_OPEN",
       })
   void aServiceOnAllPorts(String policy, String rules, String expected) {
     file =
@@ -478,6 +508,10 @@ class FirewallAuditTest {
     file += SERVICE.replace("10 5432", "10 80");
     nft("drop", "tcp dport 80 accept");
     assertThat(dependence()).contains("no client of");
+
+    file = file.replace("10 80 {", "10 80 {\n allow 203.0.113.0/24");
+    nft("drop", "ip saddr @office tcp dport 80 accept");
+    assertThat(dependence()).contains("no client of 192.0.2.10:5432");
   }
 
   @Test
