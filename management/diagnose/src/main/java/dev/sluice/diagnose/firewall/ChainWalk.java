@@ -258,7 +258,9 @@ final class ChainWalk {
           return new State(set.applyTo(state.mark), state.untracked);
         }
         case Notrack _ -> {
-          return new State(state.mark, state.untracked || isBeforeConntrack());
+          // What IPVS has forwarded has been through conntrack already.
+          boolean late = packet.values().containsKey(Field.SERVICE_PORT) || !isBeforeConntrack();
+          return new State(state.mark, state.untracked || !late);
         }
         case Change(Effect effect, _, _) when effect == Effect.DESTINATION_NAT ->
             diverted = diverted.or(some);

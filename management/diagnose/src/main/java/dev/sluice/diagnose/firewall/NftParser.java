@@ -344,6 +344,9 @@ final class NftParser {
   }
 
   private void mangle(@Nullable Object key, @Nullable Object value) {
+    if (value instanceof Map) {
+      steps.add(Test.PERHAPS); // The rule ends if the value is missing, as it may be from a map.
+    }
     if (text(get(key, "meta"), "key").equals("nftrace")
         || text(get(key, "ct"), "key").equals("mark")) {
       return; // No test takes the connection's mark for known.

@@ -19,15 +19,16 @@ import org.jspecify.annotations.Nullable;
 record Packet(Path path, boolean ipv6, Phase phase, Field open, Map<Field, Ranges> values) {
   static final int VRRP = 112;
 
-  /** The ways through netfilter. IPVS takes requests after INPUT, and replies amid forwarding. */
+  /** The ways through netfilter. IPVS takes requests amid input, and replies amid forwarding. */
   enum Path {
     INPUT("ingress prerouting input"),
+    REQUEST("ingress prerouting input"),
     OUTPUT("output postrouting egress"),
     REPLY_IN("ingress prerouting forward"),
     REPLY_OUT("forward postrouting egress");
 
-    /** The priority at which IPVS gives a reply the address of its service. */
-    private static final int IPVS_FORWARD = 100;
+    /** The priority at which IPVS translates a reply. It takes a request just before it. */
+    private static final int IPVS = 100;
 
     private final String hooks;
 
@@ -39,12 +40,13 @@ record Packet(Path path, boolean ipv6, Phase phase, Field open, Map<Field, Range
     int position(Chain chain) {
       boolean otherHalf =
           chain.hook().equals("forward")
-              && (isIncoming() ? chain.priority() > IPVS_FORWARD : chain.priority() < IPVS_FORWARD);
+              ? (isIncoming() ? chain.priority() > IPVS : chain.priority() < IPVS)
+              : this == REQUEST && chain.hook().equals("input") && chain.priority() >= IPVS;
       return otherHalf ? -1 : hooks.indexOf(" " + chain.hook() + " ");
     }
 
     boolean isIncoming() {
-      return this == INPUT || this == REPLY_IN;
+      return hooks.contains("ingress");
     }
   }
 

@@ -108,7 +108,7 @@ final class ServiceTrial {
 
   private void follow(@Nullable String device, Phase phase) {
     Packet request =
-        packet(Path.INPUT, phase, Field.SOURCE)
+        packet(Path.REQUEST, phase, Field.SOURCE)
             .to(target.addresses(), port, "local")
             .with(Field.IN_DEVICE, device);
     Set<State> states = judge(request, UNMARKED);
@@ -120,7 +120,8 @@ final class ServiceTrial {
       Ranges address = nat ? Ranges.of(server.address()) : target.addresses();
       int to = nat && server.port() != 0 ? server.port() : port;
       if (paths.isLocal(server)) {
-        judgeLocalServer(request.to(address, to, "local"), to, device);
+        Packet local = packet(Path.INPUT, phase, Field.SOURCE).with(Field.IN_DEVICE, device);
+        judgeLocalServer(local.to(address, to, "local"), to, device);
         continue;
       }
       Packet sent =
@@ -267,7 +268,7 @@ final class ServiceTrial {
     List<String> lines =
         (allows ? allow : deny).stream().map(net -> (allows ? "allow " : "deny ") + net).toList();
     String cause = targeted.orElse(certain.isEmpty() ? last : certain.getFirst()).rule().cause();
-    boolean shown = packet.path() == Path.INPUT && lines.size() <= MAX_LINES;
+    boolean shown = packet.path() == Path.REQUEST && lines.size() <= MAX_LINES;
     audit.report(
         new FirewallBypass(
             service, target.vip(), Kind.RESTRICTED, cause, true, shown ? lines : List.of()));
@@ -278,6 +279,11 @@ final class ServiceTrial {
         switch (event.step()) {
           case SetMark set
               when audit.routesByMark && !set.equals(new SetMark(0, service.key().mark())) ->
+              Kind.CHANGED;
+          // The kernel may then look for a route to the VIP, which leads to the director.
+          case SetMark _
+              when event.base().hook().equals("output")
+                  && service.servers().stream().anyMatch(s -> s.method() == ForwardingMethod.DR) ->
               Kind.CHANGED;
           case Change(Effect effect, _, _) ->
               switch (effect) {

@@ -71,8 +71,11 @@ public final class SetCache {
   /** Returns the entries of a map, or none if it is large. Call it once for each listing. */
   List<?> entries(String name, Supplier<@Nullable List<?>> read) {
     List<?> all = entries.containsKey(name) ? null : read.get();
+    if (all != null && all.size() <= MAX_ELEMENTS) {
+      return all;
+    }
     entries.putIfAbsent(name, new Entry(List.of(), until(all)));
-    return all == null || all.size() > MAX_ELEMENTS ? List.of() : all;
+    return List.of();
   }
 
   /** A set that cannot be listed may well be too large for that. */
