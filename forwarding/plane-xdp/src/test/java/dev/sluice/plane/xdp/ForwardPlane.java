@@ -17,7 +17,8 @@ record ForwardPlane(XdpPlane plane, LoadedPrograms programs) implements AutoClos
 
   @Override
   public void close() {
-    plane.close();
+    // A process that another test is just starting has the links open, too, and would keep them.
+    plane.remove();
     programs.close();
   }
 }
