@@ -145,7 +145,8 @@ final class ChainWalk {
     if (chain.nat()) {
       return packet.test(Field.STATE, -1, Match.of(Field.STATE.of("new")));
     } else if (!chain.hook().endsWith("gress")) {
-      return chain.table().family.equals("bridge") ? Match.PERHAPS : Match.YES;
+      boolean doubtful = chain.table().family.equals("bridge") || packet.path().mayMiss(chain);
+      return doubtful ? Match.PERHAPS : Match.YES;
     }
     // A packet also passes the interfaces below its own, such as the ports of a bond.
     boolean ingress = chain.hook().equals("ingress");

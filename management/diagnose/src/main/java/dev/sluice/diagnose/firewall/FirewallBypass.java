@@ -102,7 +102,7 @@ public record FirewallBypass(
       case UNKNOWN ->
           "write "
               + access
-              + " into its virtual_server, or for a rate limit max_new_connections_per_client";
+              + " into its virtual_server (for a rate limit max_new_connections_per_client; for bans, run 'sluice block')";
       case PARTLY_OPEN ->
           "write "
               + access
@@ -114,8 +114,7 @@ public record FirewallBypass(
           service.key().mark() == 0
               ? "replace the rule with a virtual_server for the original port, with 'lb_kind NAT' and the same real_servers"
               : "add match lines for everything that the rule marks";
-      case CHANGED ->
-          "make the change on a router or on the servers, as 'advmss' in a route does for the MSS";
+      case CHANGED -> "make the change on a router or on the servers instead";
       case UNJUDGED ->
           "make sure that the service does not need those rules (to read them, sluice needs root, nft and iptables-save)";
     };

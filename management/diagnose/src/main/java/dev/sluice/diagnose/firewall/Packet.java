@@ -40,9 +40,13 @@ record Packet(Path path, boolean ipv6, Phase phase, Field open, Map<Field, Range
     int position(Chain chain) {
       boolean otherHalf =
           chain.hook().equals("forward")
-              ? (isIncoming() ? chain.priority() > IPVS : chain.priority() < IPVS)
-              : this == REQUEST && chain.hook().equals("input") && chain.priority() >= IPVS;
+              && (isIncoming() ? chain.priority() > IPVS : chain.priority() < IPVS);
       return otherHalf ? -1 : hooks.indexOf(" " + chain.hook() + " ");
+    }
+
+    /** Returns whether IPVS would take a request before this chain, although it is meant for it. */
+    boolean mayMiss(Chain chain) {
+      return this == REQUEST && chain.hook().equals("input") && chain.priority() >= IPVS - 2;
     }
 
     boolean isIncoming() {

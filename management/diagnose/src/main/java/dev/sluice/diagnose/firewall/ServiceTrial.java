@@ -262,6 +262,10 @@ final class ServiceTrial {
       audit.closed.putIfAbsent(leg, closing(last, port));
       return;
     }
+    if (packet.path() != Path.REQUEST && isClosed(walk, packet)) {
+      audit.report(closing(targeted.orElse(last), port));
+      return;
+    }
     List<String> allow = Ranges.ALL.minus(walk.blocked()).prefixes(ipv6, MAX_LINES + 1);
     List<String> deny = walk.blocked().prefixes(ipv6, MAX_LINES + 1);
     boolean allows = !allow.isEmpty() && allow.size() <= deny.size();

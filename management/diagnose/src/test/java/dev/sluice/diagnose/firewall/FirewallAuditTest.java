@@ -249,7 +249,7 @@ class FirewallAuditTest {
         "ACCEPT # -A INPUT -p tcp -m connlimit --connlimit-above 9 -j DROP # UNKNOWN",
         "ACCEPT # -A INPUT -m connmark --mark 1 -j DROP # UNKNOWN",
         "ACCEPT # -A INPUT -j NFQUEUE # UNJUDGED",
-        "ACCEPT # -A OUTPUT -d 10.0.0.1 -m conntrack --ctstate UNTRACKED -j DROP # RESTRICTED",
+        "ACCEPT # -A OUTPUT -d 10.0.0.1 -m conntrack --ctstate UNTRACKED -j DROP # CLOSED",
         "ACCEPT # -A FORWARD -p tcp --sport 5432 --tcp-flags SYN SYN -j TCPMSS --set-mss 1360 # CHANGED",
       })
   void iptablesRules(String policy, String rules, String expected) {
@@ -310,6 +310,7 @@ class FirewallAuditTest {
         "filter hook forward priority 0; policy drop # ct state established accept # # open",
         "filter hook forward priority 0; policy drop # # tcp dport 5432 accept # DEFAULT_DENIAL",
         "filter hook forward priority 0; policy drop # ct state established accept; ip daddr 203.0.113.0/24 accept # # UNKNOWN",
+        "filter hook input priority 200 # ip saddr 203.0.113.2 drop # # UNKNOWN",
         "filter hook postrouting priority 0 # ip daddr 203.0.113.2 drop # # RESTRICTED",
       })
   void otherHooks(String hook, @Nullable String rules, @Nullable String before, String expected) {

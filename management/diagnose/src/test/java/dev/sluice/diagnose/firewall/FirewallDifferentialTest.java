@@ -16,7 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Compares the evaluator with the kernel, on generated rule sets. {@code -Dsluice.firewall.sets=N}
  * sets their number, and {@code -Dsluice.firewall.seed=N} the first seed. With {@code
- * -Dsluice.firewall.ipvs=true} the kernel's IPVS forwards the packets, and not {@link EmulatedIpvs}.
+ * -Dsluice.firewall.ipvs=true} the kernel's IPVS forwards the packets, and not {@link
+ * EmulatedIpvs}.
  */
 @Tag("netns")
 @Tag("rest")
@@ -105,7 +106,8 @@ class FirewallDifferentialTest {
     }
     Optional<String> harm = oracle.harm(PATIENCE);
     if (harm.isPresent()) {
-      falseOks.add("\nseed %d, %s\n%s\n%s".formatted(set.seed(), set.service(), harm.get(), set.text()));
+      falseOks.add(
+          "\nseed %d, %s\n%s\n%s".formatted(set.seed(), set.service(), harm.get(), set.text()));
     } else if (counts && oracle.hasServedAll()) {
       harmless++;
     }

@@ -83,8 +83,8 @@ final class FirewallOracle {
   }
 
   /**
-   * Returns whether the rules are a default denial, which changes no packet, serves no client,
-   * and does the same to a service that no rule names.
+   * Returns whether the rules are a default denial, which changes no packet, serves no client, and
+   * does the same to a service that no rule names.
    */
   boolean isDefaultDenial() {
     return firstOutcome(service, List.of(Fate.SERVED, Fate.CHANGED), Duration.ZERO)
