@@ -45,8 +45,6 @@ final class ChainWalk {
   private final Firewall firewall;
   private final Packet packet;
   private final List<String> ownDevices;
-  private Chain base;
-  private Packet seen;
   private Map<State, Ranges> accepted = Map.of();
 
   /**
@@ -120,8 +118,7 @@ final class ChainWalk {
 
   private void hook(Chain chain) {
     Match applies = applies(chain);
-    base = chain;
-    seen = applies.equals(Match.YES) ? view(chain) : onOtherDevice(view(chain));
+    Packet seen = applies.equals(Match.YES) ? view(chain) : onOtherDevice(view(chain));
     accepted = new HashMap<>();
     Map<State, Ranges> entering = new HashMap<>();
     passed.forEach((state, some) -> {
@@ -131,7 +128,8 @@ final class ChainWalk {
     });
     boolean certain = applies.equals(Match.YES);
     var policy = new Rule(chain.location(), () -> "", List.of());
-    call(chain, entering, certain)
+    new Run(chain, chain, seen)
+        .call(entering, certain)
         .forEach((state, some) -> {
           add(accepted, state, chain.drops() ? Ranges.NONE : some);
           if (chain.drops()) {
@@ -177,28 +175,6 @@ final class ChainWalk {
     return packet.with(Field.IN_DEVICE, Ranges.ALL).with(Field.OUT_DEVICE, Ranges.ALL);
   }
 
-  private boolean isBeforeConntrack() {
-    return base.hook().equals("ingress")
-        || base.table().family.equals("bridge")
-        || (base.priority() <= CONNTRACK && base.hook().matches("prerouting|output"));
-  }
-
-  /** Passes packets through a chain, and returns those that come back to its caller. */
-  private Map<State, Ranges> call(Chain chain, Map<State, Ranges> entering, boolean certain) {
-    var run = new Run(chain);
-    Map<State, Ranges> current = entering;
-    for (Rule rule : chain.rules()) {
-      if (current.isEmpty() || steps > FirewallAudit.MAX_STEPS) {
-        break;
-      }
-      run.next = new HashMap<>();
-      current.forEach((state, some) -> run.apply(rule, state, some, certain));
-      current = run.next;
-    }
-    current.forEach((state, some) -> add(run.returned, state, some));
-    return run.returned;
-  }
-
   private static void add(Map<State, Ranges> flow, State state, Ranges some) {
     if (!some.isEmpty()) {
       flow.merge(state, some, Ranges::or);
@@ -208,16 +184,44 @@ final class ChainWalk {
   /** One call of a chain. */
   private final class Run {
     private final Chain chain;
+
+    /** The chain that the hook has called, and what is known of the packet there. */
+    private final Chain base;
+
+    private final Packet seen;
     private final Map<State, Ranges> returned = new HashMap<>();
 
     /** The packets that go on to the next rule. */
     private Map<State, Ranges> next = new HashMap<>();
 
-    Run(Chain chain) {
+    Run(Chain chain, Chain base, Packet seen) {
       this.chain = chain;
+      this.base = base;
+      this.seen = seen;
     }
 
-    void apply(Rule rule, State entering, Ranges addresses, boolean reachedForSure) {
+    private boolean isBeforeConntrack() {
+      return base.hook().equals("ingress")
+          || base.table().family.equals("bridge")
+          || (base.priority() <= CONNTRACK && base.hook().matches("prerouting|output"));
+    }
+
+    /** Passes packets through the chain, and returns those that come back to its caller. */
+    Map<State, Ranges> call(Map<State, Ranges> entering, boolean certain) {
+      Map<State, Ranges> current = entering;
+      for (Rule rule : chain.rules()) {
+        if (current.isEmpty() || steps > FirewallAudit.MAX_STEPS) {
+          break;
+        }
+        next = new HashMap<>();
+        current.forEach((state, some) -> apply(rule, state, some, certain));
+        current = next;
+      }
+      current.forEach((state, some) -> add(returned, state, some));
+      return returned;
+    }
+
+    private void apply(Rule rule, State entering, Ranges addresses, boolean reachedForSure) {
       steps += 1 + addresses.bounds().size() / 256;
       State state = entering;
       Ranges some = addresses;
@@ -287,7 +291,7 @@ final class ChainWalk {
             events.add(new Event(base, event.rule, Change.UNKNOWN, event.addresses, false, false));
           }
           Map<State, Ranges> to = verdict.kind() == Verdict.Kind.JUMP ? next : returned;
-          (called == null ? these : call(called, these, event.certain))
+          (called == null ? these : new Run(called, base, seen).call(these, event.certain))
               .forEach((after, some) -> add(to, after, some));
         }
       }
@@ -309,42 +313,43 @@ final class ChainWalk {
       }
       add(next, state, rest);
     }
-  }
 
-  /** Evaluates tests. A named set comes last, so that it is read only if the rest can match. */
-  private Match matches(List<Test> tests, State state) {
-    Match all = Match.YES;
-    for (boolean named : new boolean[] {false, true}) {
-      for (Test test : tests) {
-        if (test.named() == named && !all.isNever()) {
-          List<Match> rows = test.rows().get().stream().map(r -> matches(test, r, state)).toList();
-          all = all.and(test.negated() ? Match.any(rows).not() : Match.any(rows));
-          steps += rows.size() / 16;
+    /** Evaluates tests. A named set comes last, so that it is read only if the rest can match. */
+    private Match matches(List<Test> tests, State state) {
+      Match all = Match.YES;
+      for (boolean named : new boolean[] {false, true}) {
+        for (Test test : tests) {
+          if (test.named() == named && !all.isNever()) {
+            List<Match> rows =
+                test.rows().get().stream().map(r -> matches(test, r, state)).toList();
+            all = all.and(test.negated() ? Match.any(rows).not() : Match.any(rows));
+            steps += rows.size() / 16;
+          }
         }
       }
+      return all;
     }
-    return all;
-  }
 
-  private Match matches(Test test, List<Match> row, State state) {
-    Match all = Match.YES;
-    for (int i = 0; i < row.size(); i++) {
-      Field field = test.fields().get(i);
-      Packet now = seen;
-      if (field == Field.MARK) {
-        now = seen.with(field, state.mark == null ? null : Ranges.of(state.mark));
-      } else if ((field == Field.STATE || field == Field.STATUS) && isBeforeConntrack()) {
-        now = seen.with(field, Ranges.ALL);
-      } else if ((field == Field.STATE || field == Field.STATUS) && state.untracked) {
-        now = seen.with(field, field == Field.STATE ? field.of("untracked") : Ranges.ALL);
-      } else if (field.name().endsWith("_PORT")) {
-        // A mask would cut a range of ports into too many parts.
-        now = test.mask() == -1 ? seen : seen.with(field, Ranges.ALL);
-        ports.add(row.get(i).certain());
-        ports.add(row.get(i).possible());
+    private Match matches(Test test, List<Match> row, State state) {
+      Match all = Match.YES;
+      for (int i = 0; i < row.size(); i++) {
+        Field field = test.fields().get(i);
+        Packet now = seen;
+        if (field == Field.MARK) {
+          now = seen.with(field, state.mark == null ? null : Ranges.of(state.mark));
+        } else if ((field == Field.STATE || field == Field.STATUS) && isBeforeConntrack()) {
+          now = seen.with(field, Ranges.ALL);
+        } else if ((field == Field.STATE || field == Field.STATUS) && state.untracked) {
+          now = seen.with(field, field == Field.STATE ? field.of("untracked") : Ranges.ALL);
+        } else if (field.name().endsWith("_PORT")) {
+          // A mask would cut a range of ports into too many parts.
+          now = test.mask() == -1 ? seen : seen.with(field, Ranges.ALL);
+          ports.add(row.get(i).certain());
+          ports.add(row.get(i).possible());
+        }
+        all = all.and(now.test(field, test.mask(), row.get(i)));
       }
-      all = all.and(now.test(field, test.mask(), row.get(i)));
+      return all;
     }
-    return all;
   }
 }

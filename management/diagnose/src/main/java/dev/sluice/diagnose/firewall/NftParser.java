@@ -203,29 +203,36 @@ final class NftParser {
     if (mask == null) {
       steps.add(Test.PERHAPS);
     } else if (anyFlag || operator.equals("!")) {
-      boolean known = bits != null && masked.isEmpty();
-      steps.add(known ? Test.masked(field, bits, Ranges.of(0), anyFlag) : Test.PERHAPS);
+      steps.add(
+          bits != null && masked.isEmpty()
+              ? Test.masked(field, bits, Ranges.of(0), anyFlag)
+              : Test.PERHAPS);
     } else if (operator.matches("[<>]=?")) {
       // Each comparison is a range from 0, or its opposite.
       Ranges limit = fields.size() == 1 ? values(field, right) : null;
       boolean includes = operator.equals("<=") || operator.equals(">");
-      Ranges below = limit == null ? null : Ranges.of(0).upTo(limit);
-      Ranges values = below == null || includes ? below : below.minus(limit);
-      steps.add(Test.masked(field, mask, values, operator.startsWith(">")));
+      Ranges values =
+          limit == null ? null : Ranges.of(0).upTo(limit).minus(includes ? Ranges.NONE : limit);
+      boolean above = operator.startsWith(">");
+      // A negated test would not count as one that names the port of a service.
+      steps.add(
+          above && values != null && field == Field.DESTINATION_PORT
+              ? Test.masked(field, mask, values.upTo(Ranges.of(65_535)).minus(values), false)
+              : Test.masked(field, mask, values, above));
     } else if (right instanceof String name && name.startsWith("@")) {
       String set = table + " " + name;
-      Supplier<List<List<Match>>> rows =
-          () ->
-              sets.rows(
-                  set,
-                  fields,
-                  () -> elements("set", set) instanceof List<?> all ? rows(fields, all) : null);
+      Supplier<List<List<Match>>> rows = () -> sets.rows(set, fields, () -> setRows(set, fields));
       steps.add(new Test(fields, mask, operator.equals("!="), rows, true));
     } else {
       List<?> elements = kind(right).equals("set") ? items(get(right, "set")) : single(right);
       List<List<Match>> rows = SetCache.merge(rows(fields, elements));
       steps.add(new Test(fields, mask, operator.equals("!="), () -> rows, false));
     }
+  }
+
+  private @Nullable List<List<Match>> setRows(String set, List<Field> fields) {
+    List<?> all = elements("set", set);
+    return all == null ? null : rows(fields, all);
   }
 
   /** Lists a set or a map, which is named by its family, its table and its name with an at sign. */
