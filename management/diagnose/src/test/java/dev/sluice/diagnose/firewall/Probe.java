@@ -5,7 +5,6 @@ import dev.sluice.linux.socket.InternetChecksum;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
@@ -60,8 +59,9 @@ record Probe(
   }
 
   private static InetSocketAddress endpoint(ByteBuffer in, int address, int width, int port) {
-    return new InetSocketAddress(
-        Addresses.of(Arrays.copyOfRange(in.array(), address, address + width)), in.getChar(port));
+    byte[] bytes = new byte[width];
+    in.get(address, bytes);
+    return new InetSocketAddress(Addresses.of(bytes), in.getChar(port));
   }
 
   boolean ipv6() {
