@@ -314,8 +314,8 @@ class FirewallAuditTest {
         "filter hook postrouting priority 0 # ip daddr 203.0.113.2 drop # # RESTRICTED",
       })
   void otherHooks(String hook, @Nullable String rules, @Nullable String before, String expected) {
-    String raw = "chain raw {\ntype filter hook prerouting priority -300\n%s\n}";
-    nft(hook, Objects.toString(rules, ""), raw.formatted(Objects.toString(before, "")));
+    String raw = "chain raw {\ntype filter hook prerouting priority -300\n";
+    nft(hook, Objects.toString(rules, ""), raw + Objects.toString(before, "") + "\n}");
     assertThat(result()).isEqualTo(expected);
   }
 

@@ -72,13 +72,18 @@ class FirewallDifferentialTest {
         "true # filter hook input priority 0; meta mark set tcp dport map { 22 : 1 } accept; ip saddr 203.0.113.6 drop # filter hook output priority 0",
         // The packets that IPVS sends are tracked already.
         "true # filter hook output priority -300; notrack # nat hook postrouting priority 100; masquerade",
+        // A comparison names the port, so this is no default denial.
+        "true # filter hook input priority 0; tcp dport > 22 reject # filter hook output priority 0",
+        // Other packets are steered to the service.
+        "true # nat hook prerouting priority -100; tcp dport 81 dnat to 192.0.2.10:80 # filter hook input priority 0",
         // After a new mark the kernel looks for a route to the VIP, and finds the director.
         "false # route hook output priority 0; meta mark set 1 # filter hook input priority 0",
       })
   void aHarmfulSetIsNotOk(boolean nat, String one, String other) {
-    String rules = "table ip t { chain a { type %s; }; chain b { type %s; }; }";
+    String rules =
+        "table ip t { chain a { type %s; }; chain b { type %s; }; }".formatted(one, other);
     var service = new ProbedService(false, true, nat, true, false);
-    var set = new RuleSet(0, service, false, rules.formatted(one, other), Map.of());
+    var set = new RuleSet(0, service, false, rules, Map.of());
     assertThat(director.load(set)).isEmpty();
     assertThat(new FirewallOracle(director, set, false).harm(Duration.ZERO)).as("harm").isPresent();
     assertThat(director.audit(service).dependence()).as("dependence").isPresent();
