@@ -26,14 +26,14 @@ final class SyncFirewallCheck {
       return List.of();
     }
     var found = new ArrayList<DoctorFinding>();
-    boolean judged = false;
+    boolean evaluated = false;
     for (InetAddress peer : sync.peers()) {
       Route route = facts.kernel().routeInAnyVrf(peer).orElse(null);
       InetAddress own = route == null ? null : route.preferredSource();
       if (route == null || own == null || route.type() == Route.LOCAL) {
         continue;
       }
-      judged = true;
+      evaluated = true;
       var port = new InetSocketAddress(peer, sync.port());
       String device = facts.kernel().nameOf(route.outInterface());
       for (Protocol protocol : List.of(Protocol.TCP, Protocol.UDP)) {
@@ -45,7 +45,7 @@ final class SyncFirewallCheck {
       }
     }
     String unreadable = facts.firewall().unreadable();
-    if (judged && found.isEmpty() && unreadable == null) {
+    if (evaluated && found.isEmpty() && unreadable == null) {
       found.add(DoctorFinding.ok(SUBJECT, "this machine's firewall lets " + sync.port() + " pass"));
     }
     return found;

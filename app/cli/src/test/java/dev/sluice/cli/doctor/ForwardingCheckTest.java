@@ -158,25 +158,19 @@ class ForwardingCheckTest {
     machine.sysctls.put("net.ipv4.ip_forward", "1");
     machine.address("eth0", "10.50.0.1", 24).address("eth1", "10.60.0.1", 24);
     machine.firewall =
-        List.of(
-            "table ip n {",
-            "chain post {",
-            "type nat hook postrouting priority 100; policy accept;",
-            "oifname \"eth1\" masquerade");
+        List.of("*nat", ":POSTROUTING ACCEPT [0:0]", "-A POSTROUTING -o eth1 -j MASQUERADE");
     assertThat(masquerade(machine))
         .singleElement()
         .asString()
-        .startsWith("WARN masquerade: table ip n, chain post: 'oifname \"eth1\" masquerade'")
-        .contains("-> 'lb_kind FNAT' instead of NAT")
-        .contains("a default route through a VIP");
+        .startsWith("WARN masquerade: the firewall masquerades the clients")
+        .contains(
+            "'-A POSTROUTING -o eth1 -j MASQUERADE'",
+            "-> write 'lb_kind FNAT'",
+            "route through a VIP");
     machine.sysctls.put("net.ipv4.vs.conntrack", "1");
     assertThat(machine.complaints()).anyMatch(c -> c.startsWith("FAIL masquerade"));
     machine.firewall =
-        List.of(
-            "table ip n {",
-            "chain post {",
-            "type nat hook postrouting priority 100; policy accept;",
-            "oifname \"eth0\" masquerade");
+        List.of("*nat", ":POSTROUTING ACCEPT [0:0]", "-A POSTROUTING -o eth0 -j MASQUERADE");
     assertThat(masquerade(machine)).as("the servers' own way out").isEmpty();
   }
 
@@ -236,10 +230,10 @@ class ForwardingCheckTest {
     var machine = new HealthyHost().file(service.formatted(""));
     machine.firewall =
         List.of(
-            "table ip m {",
-            "chain pre {",
-            "ip daddr 192.0.2.7 tcp dport { 80, 443 } meta mark set 0x00000007",
-            "ip daddr 192.0.2.8 meta mark set 0x00000008");
+            "*mangle",
+            ":PREROUTING ACCEPT [0:0]",
+            "-A PREROUTING -d 192.0.2.7/32 -p tcp -m multiport --dports 80,443 -j MARK --set-xmark 0x7/0xffffffff",
+            "-A PREROUTING -d 192.0.2.8/32 -j MARK --set-xmark 0x8/0xffffffff");
     assertThat(machine.complaints().stream().filter(c -> c.startsWith("FAIL fwmark 7")))
         .hasSize(2)
         .anyMatch(c ->

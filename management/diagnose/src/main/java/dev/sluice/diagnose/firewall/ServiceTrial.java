@@ -111,9 +111,9 @@ final class ServiceTrial {
         packet(Path.REQUEST, phase, Field.SOURCE)
             .to(target.addresses(), port, "local")
             .with(Field.IN_DEVICE, device);
-    Set<State> states = judge(request, UNMARKED);
+    Set<State> states = evaluate(request, UNMARKED);
     if (phase == Phase.LATER) {
-      judgeHalfSeen(request.with(Field.STATE, "new"));
+      evaluateHalfSeen(request.with(Field.STATE, "new"));
     }
     for (Server server : service.servers()) {
       boolean nat = server.method().translates();
@@ -121,7 +121,7 @@ final class ServiceTrial {
       int to = nat && server.port() != 0 ? server.port() : port;
       if (paths.isLocal(server)) {
         Packet local = packet(Path.INPUT, phase, Field.SOURCE).with(Field.IN_DEVICE, device);
-        judgeLocalServer(local.to(address, to, "local"), to, device);
+        evaluateLocalServer(local.to(address, to, "local"), to, device);
         continue;
       }
       Packet sent =
@@ -134,7 +134,7 @@ final class ServiceTrial {
                 .with(Field.DESTINATION, Ranges.of(server.address()))
                 .with(Field.DESTINATION_TYPE, "unicast");
       }
-      judgeForwarded(sent.with(Field.OUT_DEVICE, paths.deviceOf(server)), states, server);
+      evaluateForwarded(sent.with(Field.OUT_DEVICE, paths.deviceOf(server)), states, server);
       if (nat && serverIpv6 == ipv6) {
         followReplies(server, to, device, phase, states.stream().anyMatch(State::untracked));
       }
@@ -152,18 +152,18 @@ final class ServiceTrial {
                 .with(Field.DESTINATION_TYPE, "unicast");
     Packet in = reply.apply(Path.REPLY_IN).from(Ranges.of(server.address()), from);
     // Conntrack cannot place the reply to a request that it has not seen.
-    Set<State> states = judge(untracked ? in.with(Field.STATE, Ranges.ALL) : in, UNMARKED);
+    Set<State> states = evaluate(untracked ? in.with(Field.STATE, Ranges.ALL) : in, UNMARKED);
     if (phase == Phase.ANSWER && !Boolean.TRUE.equals(audit.conntrack)) {
-      judgeHalfSeen(in.with(Field.STATE, target.protocol() == Protocol.TCP ? "invalid" : "new"));
+      evaluateHalfSeen(in.with(Field.STATE, target.protocol() == Protocol.TCP ? "invalid" : "new"));
     }
-    judgeForwarded(reply.apply(Path.REPLY_OUT).from(target.addresses(), port), states, server);
+    evaluateForwarded(reply.apply(Path.REPLY_OUT).from(target.addresses(), port), states, server);
   }
 
   /**
-   * Judges packets as conntrack sees them if it knows only one direction of their connection. To
+   * Evaluates packets as conntrack sees them if it knows only one direction of their connection. To
    * drop them all is to drop invalid packets, but a rule may let those of some clients pass.
    */
-  private void judgeHalfSeen(Packet packet) {
+  private void evaluateHalfSeen(Packet packet) {
     ChainWalk walk = walk(packet, UNMARKED);
     walk.events.forEach(event -> reportChange(event, false));
     if (!drops(walk).isEmpty() && !isClosed(walk, packet) && !isDirectorPort()) {
@@ -171,19 +171,19 @@ final class ServiceTrial {
     }
   }
 
-  /** Judges what IPVS has forwarded, which it hides from conntrack by default. */
-  private void judgeForwarded(Packet packet, Set<State> states, Server server) {
+  /** Evaluates what IPVS has forwarded, which it hides from conntrack by default. */
+  private void evaluateForwarded(Packet packet, Set<State> states, Server server) {
     if (!done.add(List.of(packet, states, clients, port))) {
       return;
     }
     if (!Boolean.TRUE.equals(audit.conntrack)) {
       Set<State> hidden = new HashSet<>();
       states.forEach(state -> hidden.add(new State(state.mark(), true)));
-      var _ = judge(packet, hidden);
+      var _ = evaluate(packet, hidden);
     }
     boolean tracked = !Boolean.FALSE.equals(audit.conntrack);
     if (tracked) {
-      var _ = judge(packet, states);
+      var _ = evaluate(packet, states);
     }
     // Whoever masquerades for a NAT server expects that to work, also with eBPF.
     ForwardingMethod method = server.method();
@@ -192,7 +192,7 @@ final class ServiceTrial {
     }
   }
 
-  private void judgeLocalServer(Packet request, int to, @Nullable String device) {
+  private void evaluateLocalServer(Packet request, int to, @Nullable String device) {
     ChainWalk walk = walk(request, UNMARKED);
     if (request.phase() == Phase.FIRST
         && Objects.equals(device, paths.devices(target.vip()).getFirst())
@@ -216,8 +216,8 @@ final class ServiceTrial {
     return walk;
   }
 
-  /** Judges a leg, and returns the states in which the packets leave it. */
-  private Set<State> judge(Packet packet, Set<State> states) {
+  /** Evaluates a leg, and returns the states in which the packets leave it. */
+  private Set<State> evaluate(Packet packet, Set<State> states) {
     ChainWalk walk = walk(packet, states);
     walk.events.forEach(event -> reportChange(event, false));
     List<?> kind =
@@ -231,7 +231,7 @@ final class ServiceTrial {
     Ranges blocked = walk.blocked().and(clients);
     if (isDirectorPort()) {
       // Bans of single addresses there are meant for the director's own programs.
-      if (isMost(blocked) && !drops.isEmpty()) {
+      if (isMajority(blocked) && !drops.isEmpty()) {
         audit.closed.putIfAbsent(leg, closing(drops.getLast(), port));
       }
     } else if (drops.isEmpty()) {
@@ -239,7 +239,7 @@ final class ServiceTrial {
     } else if (blocked.isEmpty()) {
       report(Kind.UNKNOWN, doubt(walk).rule().cause());
     } else {
-      judgeBlocked(walk, packet, states, leg);
+      evaluateBlocked(walk, packet, states, leg);
     }
     // ufw jumps by the port only to keep some packets out of its log, and then drops them.
     audit.hasRuleForService |=
@@ -252,7 +252,7 @@ final class ServiceTrial {
     return walk.passed.isEmpty() ? states : Set.copyOf(walk.passed.keySet());
   }
 
-  private void judgeBlocked(ChainWalk walk, Packet packet, Set<State> states, Leg leg) {
+  private void evaluateBlocked(ChainWalk walk, Packet packet, Set<State> states, Leg leg) {
     Event last = drops(walk).getLast();
     List<Event> certain = drops(walk).stream().filter(Event::certain).toList();
     Optional<Event> targeted = certain.stream().filter(Event::targeted).findFirst();
@@ -301,14 +301,14 @@ final class ServiceTrial {
     Ranges affected = event.addresses().and(clients);
     if (kind != null && !affected.isEmpty()) {
       boolean certain =
-          kind == Kind.UNJUDGED || (event.certain() && (event.targeted() || isMost(affected)));
+          kind == Kind.UNJUDGED || (event.certain() && (event.targeted() || isMajority(affected)));
       audit.report(
           new FirewallBypass(
               service, target.vip(), kind, event.rule().cause(), certain, List.of()));
     }
   }
 
-  private boolean isMost(Ranges some) {
+  private boolean isMajority(Ranges some) {
     return some.size().compareTo(clients.size().shiftRight(1)) > 0;
   }
 
