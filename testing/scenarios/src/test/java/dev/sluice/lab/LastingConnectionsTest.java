@@ -254,8 +254,8 @@ class LastingConnectionsTest {
     ipv6(web, "eth1", "fd00:95:1::1" + number + "/64");
     ipv6(web, "lo", VIP6 + "/128");
     // Answers of NAT leave from the server's own address, by the director.
-    goesBack(web, "-4", "10.95.2.1" + number, "10.95.2.100");
-    goesBack(web, "-6", "fd00:95:2::1" + number, "fd00:95:2::100");
+    goesBack(web, "-4", "10.95.2.1" + number, "10.95.2.0/24", "10.95.2.100");
+    goesBack(web, "-6", "fd00:95:2::1" + number, "fd00:95:2::/64", "fd00:95:2::100");
     Site.unwrap(web);
     HeldConnections.serve(web, FIRST_PORT, SERVICES.size());
   }
@@ -264,8 +264,11 @@ class LastingConnectionsTest {
     host.ip("-6", "addr", "add", address, "dev", device, "nodad");
   }
 
-  private static void goesBack(LabHost web, String family, String own, String director) {
+  /** The network's own route comes first, so that health checks get their answers directly. */
+  private static void goesBack(
+      LabHost web, String family, String own, String network, String director) {
     web.ip(family, "rule", "add", "from", own, "lookup", "100");
+    web.ip(family, "route", "add", network, "dev", "eth0", "table", "100");
     web.ip(family, "route", "add", "default", "via", director, "table", "100");
   }
 
