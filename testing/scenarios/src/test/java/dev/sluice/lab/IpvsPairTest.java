@@ -125,13 +125,15 @@ class IpvsPairTest {
     xdp.awaitMaster("web", VIP);
     awaitService(lab, client);
     HeldConnections first = HeldConnections.hold(client, VIP, PORT, 1, CONNECTIONS);
+    String xdpMac = macOfVip(client);
 
     var _ =
         IpvsGuest.startSluice(
             lan.join(lab.host("ipvs"), "10.96.1.1/24"),
             "10.96.1.1/24",
             linked("vec0", 150, key, "10.96.1.2"));
-    lab.await("IPVS to take over", () -> xdp.vrrpState("web").equals("BACKUP"));
+    // The guest has no nftables to hold resets back, so no connection may begin during the move.
+    lab.await("the client to follow IPVS", () -> !macOfVip(client).equals(xdpMac));
     HeldConnections second = HeldConnections.hold(client, VIP, PORT, 1, CONNECTIONS);
     xdp.configure(linked("eth0", 200, key, "10.96.1.1"));
     xdp.reload();
@@ -140,6 +142,10 @@ class IpvsPairTest {
     for (HeldConnections holder : List.of(first, second)) {
       assertThat(holder.kept()).as(holder.log()).isEqualTo(Map.of(PORT, CONNECTIONS));
     }
+  }
+
+  private static String macOfVip(LabHost client) {
+    return client.exec("ip", "neighbor", "show", VIP).replaceFirst("(?s).*lladdr (\\S+).*", "$1");
   }
 
   private static String linked(String device, int priority, Path key, String peer) {
