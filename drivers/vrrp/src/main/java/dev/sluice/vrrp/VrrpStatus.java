@@ -46,8 +46,9 @@ public record VrrpStatus(
    * another program keeps removing. The driver goes on trying to restore it.
    *
    * @param object the description of the object, for operators
+   * @param address the object if it is an address, or null for a route or a rule
    */
-  public record Unrepaired(String object) {}
+  public record Unrepaired(String object, @Nullable InetAddress address) {}
 
   /**
    * The status of one instance. A receiver may skip statuses, and so miss a short period as MASTER

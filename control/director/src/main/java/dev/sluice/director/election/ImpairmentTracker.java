@@ -1,6 +1,7 @@
 package dev.sluice.director.election;
 
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.port.ClockReading;
 import dev.sluice.director.port.DirectorInput;
@@ -57,6 +58,11 @@ public final class ImpairmentTracker {
     long recoveredAt = Long.MIN_VALUE;
     long missingSince = ClockReading.NEVER;
     String missingObject = "";
+
+    /** The missing object if it is an address, and how it was configured when it failed. */
+    @Nullable InetAddress missingAddress;
+
+    List<?> missingSettings = List.of();
     long rememberedUntil = Long.MIN_VALUE;
     long memoryNanos;
     Impairment impairment = Impairment.NONE;
@@ -106,6 +112,7 @@ public final class ImpairmentTracker {
       if (stale || missing != null || states.containsKey(instance.name())) {
         State state = states.computeIfAbsent(instance.name(), _ -> new State());
         updateChecks(state, stale, now.nanos());
+        forgetChangedObject(state, instance.name(), missing, configuration);
         updateObjects(state, instance, missing, masters.routerOf(instance), now.nanos());
         summarize(state, now.nanos());
       }
@@ -118,6 +125,35 @@ public final class ImpairmentTracker {
     if (stale && now - state.staleSince >= STALE_CHECKS_DELAY_NANOS) {
       state.recoveredAt = now + RECOVERY_HOLD_NANOS;
     }
+  }
+
+  /** A remembered failure says nothing about an object whose configuration has changed since. */
+  private static void forgetChangedObject(
+      State state,
+      String instance,
+      VrrpStatus.@Nullable Unrepaired missing,
+      Configuration configuration) {
+    if (!settingsOf(state.missingAddress, instance, configuration).equals(state.missingSettings)) {
+      state.missingSince = ClockReading.NEVER;
+      state.rememberedUntil = Long.MIN_VALUE;
+      state.memoryNanos = 0;
+    }
+    state.missingAddress = missing == null ? state.missingAddress : missing.address();
+    state.missingSettings = settingsOf(state.missingAddress, instance, configuration);
+  }
+
+  /** Returns the instance's lines for an address, or its routes and rules if that is null. */
+  private static List<?> settingsOf(
+      @Nullable InetAddress address, String instance, Configuration configuration) {
+    return configuration.vrrpInstances().stream()
+        .filter(configured -> configured.name().equals(instance))
+        .map(VrrpInstance::held)
+        .flatMap(held ->
+            address == null
+                ? Stream.concat(held.routes().stream(), held.rules().stream())
+                : Stream.concat(held.addresses().stream(), held.excludedAddresses().stream())
+                    .filter(line -> line.address().equals(address)))
+        .toList();
   }
 
   private static void updateObjects(

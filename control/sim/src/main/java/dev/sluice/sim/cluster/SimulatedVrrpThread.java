@@ -211,7 +211,7 @@ final class SimulatedVrrpThread implements InstanceHost<SimulatedVrrpInstance>, 
   }
 
   void refuseRoute(boolean refuses) {
-    thread.post(() -> refusedRoute = refuses ? new VrrpStatus.Unrepaired("a route") : null);
+    thread.post(() -> refusedRoute = refuses ? new VrrpStatus.Unrepaired("a route", null) : null);
   }
 
   private void afterIteration() {

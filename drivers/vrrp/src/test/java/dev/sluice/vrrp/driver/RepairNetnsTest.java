@@ -123,6 +123,24 @@ class RepairNetnsTest {
   }
 
   @Test
+  void aMistakeInARouteThatUsedToWorkIsNoFaultOfThisMachine() {
+    try (TestNet net = new TestNet();
+        TestRouter one = new TestRouter(net.host(1))) {
+      one.apply(instance(51, VIP, ROUTE)).await(VrrpState.MASTER);
+      TestNet.await("the route", () -> routes(one).contains("10.88.0.0"), () -> one.events);
+      one.apply(instance(51, VIP, ROUTE.replace("dev eth0", "dev eth0 src 10.66.6.6")));
+      one.awaitEvent("the refusal", e -> e instanceof VrrpEvent.ObjectFailed);
+      one.apply(
+          instance(51, VIP, ROUTE.replace("dev eth0", "dev eth0 src 10.66.6.6") + "\npriority 99"));
+      TestNet.await(
+          "a later status",
+          () -> one.status.instances().getFirst().priority() == 99,
+          () -> one.status);
+      assertThat(one.status.unrepaired()).isEmpty();
+    }
+  }
+
+  @Test
   void aRouteThatTheHostHasIsNoFaultAndIsAddedWhenTheHostsRouteGoes() {
     try (TestNet net = new TestNet();
         TestRouter one = new TestRouter(net.host(1))) {

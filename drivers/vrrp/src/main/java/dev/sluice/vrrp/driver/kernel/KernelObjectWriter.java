@@ -17,11 +17,10 @@ import dev.sluice.vrrp.objects.KernelObject;
 import dev.sluice.vrrp.objects.KernelObjectDiff;
 import dev.sluice.vrrp.objects.KernelObjectOwners;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,8 +49,11 @@ final class KernelObjectWriter {
   private final UnrepairedObjects unrepaired;
   private final KernelObjectEventReporter events;
 
-  /** The routes and rules that the kernel has accepted, also in an earlier term as MASTER. */
-  private final Set<KernelObject.Key> everAccepted = new HashSet<>();
+  /**
+   * The routes and rules as the kernel last accepted them, also in an earlier term as MASTER. A key
+   * omits attributes such as the source, so it does not show that the configuration is unchanged.
+   */
+  private final Map<KernelObject.Key, KernelObject> lastAccepted = new HashMap<>();
 
   /** A request in the current batch, which is matched with its response by position. */
   private record SentRequest(KernelObject object, Kind kind, int ifindex) {
@@ -355,7 +357,7 @@ final class KernelObjectWriter {
     if (!response.isOk()) {
       // A route or rule that the kernel has never accepted is a mistake in the configuration, which
       // would fail on the other routers too.
-      if (object instanceof KernelObject.Address || everAccepted.contains(object.key())) {
+      if (object instanceof KernelObject.Address || object.equals(lastAccepted.get(object.key()))) {
         unrepaired.onMissing(object.key(), nowNanos);
       }
       managed.installed = false;
@@ -365,7 +367,7 @@ final class KernelObjectWriter {
     }
     unrepaired.onPresent(object.key());
     if (!(object instanceof KernelObject.Address)) {
-      everAccepted.add(object.key());
+      lastAccepted.put(object.key(), object);
     }
     boolean reloaded = reason.equals(RELOAD);
     // A repair is either known in advance, or shows itself here: the kernel has accepted an object

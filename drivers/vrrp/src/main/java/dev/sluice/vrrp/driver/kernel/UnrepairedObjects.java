@@ -3,10 +3,12 @@ package dev.sluice.vrrp.driver.kernel;
 import dev.sluice.vrrp.VrrpStatus;
 import dev.sluice.vrrp.objects.KernelObject;
 import dev.sluice.vrrp.objects.KernelObjectOwners;
+import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Records which addresses, routes and rules of a MASTER are missing from the kernel although the
@@ -21,10 +23,12 @@ final class UnrepairedObjects {
   private static final long CONTEST_TIMEOUT_NANOS = 3_000_000_000L;
 
   private static final class Fault {
+    final @Nullable KernelObject configured;
     boolean missing;
     long contestedUntilNanos;
 
-    Fault(long nowNanos) {
+    Fault(@Nullable KernelObject configured, long nowNanos) {
+      this.configured = configured;
       contestedUntilNanos = nowNanos;
     }
   }
@@ -39,12 +43,21 @@ final class UnrepairedObjects {
   }
 
   void onMissing(KernelObject.Key key, long nowNanos) {
-    faults.computeIfAbsent(key, _ -> new Fault(nowNanos)).missing = true;
+    faultOf(key, nowNanos).missing = true;
   }
 
   void onContested(KernelObject.Key key, long nowNanos) {
-    faults.computeIfAbsent(key, _ -> new Fault(nowNanos)).contestedUntilNanos =
-        nowNanos + CONTEST_TIMEOUT_NANOS;
+    faultOf(key, nowNanos).contestedUntilNanos = nowNanos + CONTEST_TIMEOUT_NANOS;
+  }
+
+  private Fault faultOf(KernelObject.Key key, long nowNanos) {
+    KernelObject wanted = desired.wanted(key);
+    return faults.compute(
+        key,
+        (_, known) ->
+            known != null && Objects.equals(known.configured, wanted)
+                ? known
+                : new Fault(wanted, nowNanos));
   }
 
   void onPresent(KernelObject.Key key) {
@@ -60,13 +73,21 @@ final class UnrepairedObjects {
       return Map.of();
     }
     faults.values().removeIf(fault -> !fault.missing && fault.contestedUntilNanos - nowNanos <= 0);
-    faults.keySet().removeIf(key -> desired.wanted(key) == null);
+    // A fault ends with the configuration under which it began.
+    faults
+        .entrySet()
+        .removeIf(entry -> {
+          KernelObject wanted = desired.wanted(entry.getKey());
+          return wanted == null || !wanted.equals(entry.getValue().configured);
+        });
     Map<String, VrrpStatus.Unrepaired> result = new HashMap<>();
     faults.forEach((key, fault) -> {
       KernelObject object = Objects.requireNonNull(desired.wanted(key));
       String owner = desired.owner(key);
       if (object.tracked() && !owner.equals(KernelObjectManager.DAEMON_OWNER)) {
-        result.putIfAbsent(owner, new VrrpStatus.Unrepaired(object.description()));
+        InetAddress address =
+            object instanceof KernelObject.Address vip ? vip.config().address() : null;
+        result.putIfAbsent(owner, new VrrpStatus.Unrepaired(object.description(), address));
       }
     });
     return result;
