@@ -42,8 +42,10 @@ public interface ConnectionTableAccess {
    * Inserts the half-open connections that peers have reported in sync records. A sync record is
    * the UDP report of one new connection, which a data plane sends by itself. Implementations
    * should not wait for another thread.
+   *
+   * @param readNanos the {@link System#nanoTime} at which the idle times were right
    */
-  default void insertSyncRecords(List<SyncedConnection> handshakes) {
+  default void insertSyncRecords(List<SyncedConnection> handshakes, long readNanos) {
     var _ = insert(handshakes);
   }
 

@@ -239,7 +239,8 @@ final class PlaneConnectionAccess implements ConnectionTableAccess {
                   return null;
                 }
                 long now = clock.getAsLong();
-                List<SyncedConnection> aged = addIdleTime(connections, now - arrived);
+                List<SyncedConnection> aged =
+                    SyncedConnection.afterWaiting(connections, now - arrived);
                 return peer == null
                     ? store.insert(aged)
                     : missingServers.insert(peer, aged, now, store::insert);
@@ -261,20 +262,20 @@ final class PlaneConnectionAccess implements ConnectionTableAccess {
    * gets only those that the plane cannot insert on the calling thread.
    */
   @Override
-  public void insertSyncRecords(List<SyncedConnection> handshakes) {
+  public void insertSyncRecords(List<SyncedConnection> handshakes, long readNanos) {
+    LongSupplier waited = () -> clock.getAsLong() - readNanos;
     ConnectionStore currentStore = store();
     List<SyncedConnection> remaining =
-        currentStore == null ? List.of() : currentStore.insertSyncRecords(handshakes);
+        currentStore == null ? List.of() : currentStore.insertSyncRecords(handshakes, waited);
     if (remaining.isEmpty()) {
       return;
     }
     if (waitingRecords.get() > MAX_WAITING_RECORDS) {
       // The backlog is full, so wait for the core thread. If the socket overflows meanwhile, gaps
       // in the records' sequence numbers reveal the loss.
-      var _ = insert(remaining);
+      var _ = insert(SyncedConnection.afterWaiting(remaining, waited.getAsLong()));
       return;
     }
-    long arrived = clock.getAsLong();
     waitingRecords.addAndGet(remaining.size());
     core.execute(
         new FailureLoggingTask(
@@ -283,21 +284,8 @@ final class PlaneConnectionAccess implements ConnectionTableAccess {
               waitingRecords.addAndGet(-remaining.size());
               ConnectionStore store = store();
               if (store != null) {
-                var _ = store.insert(addIdleTime(remaining, clock.getAsLong() - arrived));
+                var _ = store.insert(SyncedConnection.afterWaiting(remaining, waited.getAsLong()));
               }
             }));
-  }
-
-  /**
-   * Adds the time spent waiting for the core thread to the idle time of each connection. Of two
-   * reports about one connection, the newer one wins. Without this correction, a handshake that has
-   * waited in the queue could appear newer than the end of the same connection, and revive it.
-   * Nothing would correct that, because the end is reported only once.
-   */
-  private static List<SyncedConnection> addIdleTime(
-      List<SyncedConnection> connections, long waitedNanos) {
-    // Idle times are in hundredths of a second.
-    int waited = (int) (waitedNanos / 10_000_000);
-    return waited == 0 ? connections : connections.stream().map(c -> c.agedBy(waited)).toList();
   }
 }

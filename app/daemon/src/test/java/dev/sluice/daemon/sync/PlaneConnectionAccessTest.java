@@ -151,7 +151,7 @@ class PlaneConnectionAccessTest {
     var otherWork = new Semaphore(0);
     core.execute(otherWork::acquireUninterruptibly);
 
-    access.insertSyncRecords(List.of(to(OURS, false), to(THEIRS, false)));
+    access.insertSyncRecords(List.of(to(OURS, false), to(THEIRS, false)), 0);
     assertThat(direct).containsExactly(to(OURS, false));
     assertThat(onCore).isEmpty();
 

@@ -5,6 +5,7 @@ import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.SyncedConnection;
 import java.util.List;
 import java.util.Set;
+import java.util.function.LongSupplier;
 
 /**
  * A view of the data plane's {@link ConnectionStore} from which connection sync reads the
@@ -117,7 +118,8 @@ public final class ServedConnectionStore implements ConnectionStore {
   }
 
   @Override
-  public List<SyncedConnection> insertSyncRecords(List<SyncedConnection> handshakes) {
-    return delegate.insertSyncRecords(handshakes, excludedServices);
+  public List<SyncedConnection> insertSyncRecords(
+      List<SyncedConnection> handshakes, LongSupplier waitedNanos) {
+    return delegate.insertSyncRecords(handshakes, waitedNanos, excludedServices);
   }
 }

@@ -202,24 +202,25 @@ final class SyncRecordListener {
   /** Inserts the connections of the valid datagrams in a batch. Returns whether there were any. */
   private boolean insertBatch(DatagramBatch batch, int count) {
     List<SyncedConnection> accepted = new ArrayList<>();
+    long readNanos = System.nanoTime();
     for (int i = 0; i < count; i++) {
-      SyncedConnection connection = decodeAndVerify(batch.get(i));
+      SyncedConnection connection = decodeAndVerify(batch.get(i), readNanos);
       if (connection != null) {
         accepted.add(connection);
       }
     }
     if (!accepted.isEmpty()) {
-      context.access.insertSyncRecords(accepted);
+      context.access.insertSyncRecords(accepted, readNanos);
     }
     return !accepted.isEmpty();
   }
 
-  private @Nullable SyncedConnection decodeAndVerify(ByteBuffer datagram) {
+  private @Nullable SyncedConnection decodeAndVerify(ByteBuffer datagram, long readNanos) {
     long channel = SyncRecord.channelOf(datagram);
     for (SyncReceiverTask peer : peers) {
       if (peer.records.id() == channel) {
         var record = SyncRecord.of(datagram);
-        return record == null ? null : peer.records.accept(record, System.nanoTime());
+        return record == null ? null : peer.records.accept(record, readNanos);
       }
     }
     return null;

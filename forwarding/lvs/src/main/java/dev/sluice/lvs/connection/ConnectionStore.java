@@ -4,6 +4,7 @@ import dev.sluice.config.model.service.VirtualServer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.function.LongSupplier;
 
 /**
  * Gives connection sync, which copies connections between directors, access to the connection table
@@ -156,19 +157,24 @@ public interface ConnectionStore {
    * plane reports each new connection at once. This method does not wait for the thread that owns
    * the data plane. A single other thread may call it, at any time.
    *
+   * @param waitedNanos supplies the time since the idle times were right. It is asked after the
+   *     data plane's clock, so that no stall of the thread makes a handshake look newer
    * @return the connections that only the owner thread can insert, by {@link #insert}, for example
    *     because their server is not in use here
    */
-  default List<SyncedConnection> insertSyncRecords(List<SyncedConnection> handshakes) {
-    return insertSyncRecords(handshakes, Set.of());
+  default List<SyncedConnection> insertSyncRecords(
+      List<SyncedConnection> handshakes, LongSupplier waitedNanos) {
+    return insertSyncRecords(handshakes, waitedNanos, Set.of());
   }
 
   /**
-   * Inserts like {@link #insertSyncRecords(List)}, and treats {@code excludedServices} as {@link
-   * #insert(List, Set)} does.
+   * Inserts like {@link #insertSyncRecords(List, LongSupplier)}, and treats {@code
+   * excludedServices} as {@link #insert(List, Set)} does.
    */
   default List<SyncedConnection> insertSyncRecords(
-      List<SyncedConnection> handshakes, Set<VirtualServer.Key> excludedServices) {
+      List<SyncedConnection> handshakes,
+      LongSupplier waitedNanos,
+      Set<VirtualServer.Key> excludedServices) {
     return handshakes;
   }
 

@@ -5,6 +5,7 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.net.InetAddress;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +50,18 @@ public record SyncedConnection(
   public SyncedConnection asUndated() {
     return new SyncedConnection(
         server, clientHigh, clientLow, clientPort, state, idle, detail, true);
+  }
+
+  /**
+   * Adds the time that connections have waited on this director to their idle times. Of two reports
+   * about one connection, the newer one wins. Without this correction, a handshake that has waited
+   * could appear newer than the end of the same connection, and revive it. Nothing would correct
+   * that, because the end is reported only once.
+   */
+  public static List<SyncedConnection> afterWaiting(
+      List<SyncedConnection> connections, long waitedNanos) {
+    int waited = (int) (waitedNanos / 10_000_000);
+    return waited == 0 ? connections : connections.stream().map(c -> c.agedBy(waited)).toList();
   }
 
   /** Returns a copy whose idle time is longer by the given hundredths of a second. */

@@ -187,7 +187,8 @@ final class RecordRig implements AutoCloseable {
   List<SyncedConnection> share() {
     List<SyncedConnection> records = records();
     // As the daemon does; records for servers that the backup does not use are left to its owner.
-    List<SyncedConnection> left = backup.plane.connectionStore().insertSyncRecords(records);
+    List<SyncedConnection> left =
+        backup.plane.connectionStore().insertSyncRecords(records, () -> 0);
     assertThat(backup.plane.connectionStore().insert(left).inserted()).isEqualTo(left.size());
     return records;
   }

@@ -224,7 +224,8 @@ class RecordsTest {
       List<SyncedConnection> records = r.records();
       var store = r.backup.plane.connectionStore();
 
-      assertThat(CompletableFuture.supplyAsync(() -> store.insertSyncRecords(records)).join())
+      assertThat(
+              CompletableFuture.supplyAsync(() -> store.insertSyncRecords(records, () -> 0)).join())
           .singleElement()
           .matches(left -> !left.server().real().equals(kept.key()));
       assertThat(r.backup.plane.connections(100))
@@ -232,9 +233,11 @@ class RecordsTest {
           .containsExactly(kept.key());
 
       r.backup.plane.pauseSweeps();
-      assertThat(store.insertSyncRecords(records)).as("while a larger plane takes over").hasSize(2);
+      assertThat(store.insertSyncRecords(records, () -> 0))
+          .as("while a larger plane takes over")
+          .hasSize(2);
       r.backup.plane.resumeSweeps();
-      assertThat(store.insertSyncRecords(records)).hasSize(1);
+      assertThat(store.insertSyncRecords(records, () -> 0)).hasSize(1);
     });
   }
 
@@ -454,6 +457,47 @@ class RecordsTest {
       var _ = r.backup.plane.connectionStore().insert(older(records, 300));
       assertThat(r.send(r.backup, r.request(1, ACK, 501)).server()).isEqualTo(own);
       assertThat(states(r.backup)).containsExactly("ESTABLISHED");
+    });
+  }
+
+  /** The thread stalls after it has read the record, and the connection's end overtakes it. */
+  @Test
+  void aRecordThatHasWaitedDoesNotReopenItsEndedConnection() {
+    run(r -> {
+      r.apply(table(ForwardingMethod.DR));
+      byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
+      List<SyncedConnection> records = r.records();
+      byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
+      byte[] _ = r.forward(r.master, r.request(1, FIN | ACK, 501));
+      copyTable(r);
+
+      r.backup.plane.setClock(1001.2);
+      ConnectionStore store = r.backup.plane.connectionStore();
+      assertThat(store.insertSyncRecords(records, () -> 1_200_000_000L)).isEmpty();
+      assertThat(states(r.backup)).containsExactly("FIN_WAIT");
+    });
+  }
+
+  /** The same stall, but the record is inserted before the end of its connection. */
+  @Test
+  void theEndOfAConnectionReplacesARecordThatHasWaited() {
+    run(r -> {
+      r.apply(table(ForwardingMethod.DR));
+      byte[] _ = r.forward(r.master, r.request(9, SYN, 0));
+      byte[] _ = r.forward(r.master, r.request(9, ACK, 501));
+      byte[] _ = r.forward(r.master, r.request(9, FIN | ACK, 501));
+      assertThat(r.share()).hasSize(1);
+      byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
+      List<SyncedConnection> records = r.records();
+      byte[] _ = r.forward(r.master, r.request(1, ACK, 501));
+      byte[] _ = r.forward(r.master, r.request(1, FIN | ACK, 501));
+
+      r.master.plane.setClock(1001.2);
+      r.backup.plane.setClock(1001.2);
+      ConnectionStore store = r.backup.plane.connectionStore();
+      assertThat(store.insertSyncRecords(records, () -> 1_200_000_000L)).isEmpty();
+      copyTable(r);
+      assertThat(states(r.backup)).containsExactly("FIN_WAIT", "FIN_WAIT");
     });
   }
 

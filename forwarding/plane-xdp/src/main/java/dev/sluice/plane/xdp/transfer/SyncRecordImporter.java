@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,7 +77,8 @@ final class SyncRecordImporter {
    * @param prepare runs before the insertion, unless the importer is suspended or its BPF program
    *     is not loaded yet
    */
-  synchronized List<SyncedConnection> insert(List<SyncedConnection> handshakes, Runnable prepare) {
+  synchronized List<SyncedConnection> insert(
+      List<SyncedConnection> handshakes, LongSupplier waitedNanos, Runnable prepare) {
     if (suspended || !maps.programs().isLoaded(Part.MIGRATION)) {
       return handshakes;
     }
@@ -92,11 +94,12 @@ final class SyncRecordImporter {
               && (canInsertPorts || !(c.detail() instanceof LocalPort));
       (canInsert ? insertable : deferred).add(c);
     }
+    int now = clock.getAsInt();
     var _ =
         importer.insert(
-            insertable,
+            SyncedConnection.afterWaiting(insertable, waitedNanos.getAsLong()),
             server -> indexesByServer.getOrDefault(server, ServerIndexes.UNKNOWN_SERVICE),
-            clock.getAsInt());
+            now);
     return deferred;
   }
 

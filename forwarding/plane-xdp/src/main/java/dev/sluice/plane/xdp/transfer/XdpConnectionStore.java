@@ -32,6 +32,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntFunction;
 import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -691,8 +692,10 @@ public final class XdpConnectionStore implements ConnectionStore {
 
   @Override
   public List<SyncedConnection> insertSyncRecords(
-      List<SyncedConnection> handshakes, Set<VirtualServer.Key> servedByPeers) {
-    return recordImporter.insert(handshakes, () -> flagServedByPeers(servedByPeers));
+      List<SyncedConnection> handshakes,
+      LongSupplier waitedNanos,
+      Set<VirtualServer.Key> servedByPeers) {
+    return recordImporter.insert(handshakes, waitedNanos, () -> flagServedByPeers(servedByPeers));
   }
 
   /**
