@@ -226,12 +226,18 @@ final class PoolRegistry {
     if (waitingChanged
         || (differs && !pool.finishingServers().equals(step.pool().finishingServers()))
         || !step.events().isEmpty()
+        || (differs && mayRecover(pool) != mayRecover(step.pool()))
         || (differs && !pool.selfDrainedServers().equals(step.pool().selfDrainedServers()))
         || (differs && input instanceof PoolInput.Tick)) {
       onTableChanged.run();
     } else if (differs) {
       onPoolChanged.run();
     }
+  }
+
+  /** The check of an unusable server changes this flag of the table without an event. */
+  private static boolean mayRecover(ServicePool pool) {
+    return pool.config().limits().redispatch() && !pool.recoverableServers().isEmpty();
   }
 
   private void trackReaddedServers(ServicePool before, ServicePool after) {
