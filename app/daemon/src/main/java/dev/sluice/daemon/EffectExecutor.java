@@ -1,14 +1,22 @@
 package dev.sluice.daemon;
 
+import dev.sluice.api.rollout.VipProbe;
+import dev.sluice.daemon.forwarding.ClientArrivalReader;
 import dev.sluice.daemon.forwarding.HostAddressReader;
+import dev.sluice.diagnose.symptom.VipAcceptanceProber;
 import dev.sluice.director.Director;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.thread.BackgroundPoll;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.sync.DirectorSummary;
+import java.net.InetAddress;
+import java.util.Collections;
+import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -26,9 +34,13 @@ final class EffectExecutor {
   private final Subsystems subsystems;
   private @Nullable DirectorSummary latestSummary;
   private final HostAddressReader addressReader = new HostAddressReader();
+  private final ClientArrivalReader arrivals;
+  private final BackgroundPoll vipProbes = BackgroundPoll.onNewThreads("sluice-vips", 0);
 
   EffectExecutor(Subsystems subsystems) {
     this.subsystems = subsystems;
+    arrivals =
+        new ClientArrivalReader(() -> subsystems.plane.get(), () -> subsystems.plane.table());
   }
 
   /** Executes an effect. Returns the result if it is an immediate effect, and otherwise null. */
@@ -49,6 +61,7 @@ final class EffectExecutor {
       case DirectorEffect.RunChecks e -> subsystems.checks.apply(e.targets());
       case DirectorEffect.ProbeChecks e -> subsystems.checks.probe(e.checks());
       case DirectorEffect.ExpediteChecks e -> subsystems.checks.expedite(e.checks());
+      case DirectorEffect.ProbeVips e -> probeVips(e.probes());
       case DirectorEffect.RetryChecks _ -> subsystems.checks.retryDownChecks();
       // ID 0 means that the director does not wait for these checks to finish.
       case DirectorEffect.Recheck e when e.recheckId() == 0 ->
@@ -119,6 +132,7 @@ final class EffectExecutor {
           new DirectorInput.ServerCounters(subsystems.plane.opened().counters(e.services()));
       case DirectorEffect.FindUnusable e -> subsystems.plane.findUnusableServers(e.servers());
       case DirectorEffect.ReadAddresses e -> readAddresses(e);
+      case DirectorEffect.ReadArrivals e -> arrivals.read(e);
       case DirectorEffect.ConfigureSync e -> subsystems.sync.apply(e.settings());
       case DirectorEffect.AnnounceRoutes e ->
           subsystems.announcements.apply(e.settings(), e.classes());
@@ -135,6 +149,16 @@ final class EffectExecutor {
     if (plane != null) {
       subsystems.serviceMonitor.checkHostFaults(plane);
     }
+  }
+
+  private void probeVips(List<VipProbe> probes) {
+    Set<InetAddress> vips = subsystems.director.view().virtualAddresses();
+    vipProbes.start(
+        System.nanoTime(),
+        () -> VipAcceptanceProber.send(probes, vips).results(),
+        Collections.nCopies(probes.size(), VipProbe.Result.NOT_SENT),
+        subsystems.core::execute,
+        results -> subsystems.director.post(new DirectorInput.VipsProbed(results)));
   }
 
   private DirectorInput readAddresses(DirectorEffect.ReadAddresses effect) {

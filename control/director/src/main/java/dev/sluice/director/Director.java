@@ -100,6 +100,7 @@ public final class Director {
             parts.services()::evaluateServers,
             _ -> parts.services().readHandshakes(),
             _ -> parts.pauses().reconcile(),
+            parts.peerServers()::reconcile,
             parts.services()::applyTable,
             _ -> parts.services().readPlacement(),
             parts.changes()::commitOrRollBack,
@@ -107,6 +108,7 @@ public final class Director {
             parts.quorums()::reconcile,
             now -> parts.preemptionGuard().reconcile(parts.handover().healthRequestId(), now),
             this::updateVrrp,
+            _ -> parts.arrivals().reconcile(),
             parts.announcements()::reconcile,
             parts.siteHealth()::reconcile,
             _ ->
@@ -160,6 +162,8 @@ public final class Director {
       case DirectorInput.ServersAwaited awaited -> parts.serverDrains().on(awaited, now);
       case DirectorInput.Unusable found -> parts.services().on(found, now);
       case DirectorInput.LocalAddresses local -> parts.addresses().on(local.addresses());
+      case DirectorInput.Arrivals seen -> parts.arrivals().on(seen, now);
+      case DirectorInput.VipsProbed probed -> parts.peerServers().on(probed, now);
       case DirectorInput.HostFaults found -> parts.plane().on(found);
       case DirectorInput.NetworkChanged _ -> parts.addresses().requestRead();
       case DirectorInput.LoopingServers found -> parts.services().on(found);
@@ -327,6 +331,9 @@ public final class Director {
       nextTickNanos = now.nanos() + ClockReading.SECOND;
       parts.services().tick(now);
       parts.pauses().tick();
+      parts.peerServers().tick();
+      parts.arrivals().tick();
+      parts.garpRefresher().tick();
       parts.refusedDatagrams().tick(now);
       parts.redispatches().tick(now);
       parts.maglevSync().tick();

@@ -4,6 +4,7 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.director.address.VipOwnershipTable;
 import dev.sluice.director.announce.AnnouncementController;
 import dev.sluice.director.catalog.ColocatedRealServers;
+import dev.sluice.director.catalog.PeerServerProber;
 import dev.sluice.director.catalog.RedispatchCounter;
 import dev.sluice.director.catalog.RefusedDatagramMonitor;
 import dev.sluice.director.catalog.ServerPauseManager;
@@ -25,6 +26,7 @@ import dev.sluice.director.drain.RemoteSiteTracker;
 import dev.sluice.director.drain.ServerDrainTracker;
 import dev.sluice.director.drain.SiteDrainMonitor;
 import dev.sluice.director.drift.DriftDetector;
+import dev.sluice.director.election.ClientArrivalMonitor;
 import dev.sluice.director.election.GarpRefresher;
 import dev.sluice.director.election.ImpairmentTracker;
 import dev.sluice.director.election.QuorumTracker;
@@ -65,6 +67,7 @@ record DirectorComponents(
     ServiceReconciler services,
     ColocatedRealServers localServers,
     ServerPauseManager pauses,
+    PeerServerProber peerServers,
     RefusedDatagramMonitor refusedDatagrams,
     RedispatchCounter redispatches,
     PeerTracker peers,
@@ -84,6 +87,7 @@ record DirectorComponents(
     ReadinessEvaluator readiness,
     QuorumTracker quorums,
     VrrpController instances,
+    ClientArrivalMonitor arrivals,
     GarpRefresher garpRefresher,
     AnnouncementController announcements,
     SiteHealth siteHealth,
@@ -185,6 +189,7 @@ record DirectorComponents(
         services,
         new ColocatedRealServers(activeConfiguration, sources, addresses, loader, out),
         new ServerPauseManager(catalog, services, addresses, out),
+        new PeerServerProber(catalog, services, peers, out),
         new RefusedDatagramMonitor(catalog, out),
         new RedispatchCounter(catalog, out),
         peers,
@@ -204,7 +209,8 @@ record DirectorComponents(
         readiness,
         quorums,
         instances,
-        new GarpRefresher(peers, instances, out),
+        new ClientArrivalMonitor(activeConfiguration, addresses, services, peers, instances, out),
+        new GarpRefresher(loader, peers, instances, out),
         announcements,
         siteHealth,
         new SiteOverviewBuilder(activeConfiguration, catalog, peers, drains, siteHealth),

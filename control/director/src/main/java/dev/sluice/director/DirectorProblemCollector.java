@@ -44,6 +44,7 @@ record DirectorProblemCollector(DirectorComponents parts) {
             announced == null ? List.<Problem>of() : announced.problems(),
             parts.floating().problems(),
             parts.instances().problems(),
+            parts.arrivals().problems(),
             parts.preemptionGuard().problems(),
             parts.floatingRules().problems(),
             parts.handover().automaticUndrain().problems(),

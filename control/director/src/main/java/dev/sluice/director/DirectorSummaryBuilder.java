@@ -59,7 +59,8 @@ final class DirectorSummaryBuilder {
             parts.revisions().publishedRevision(),
             parts.localServers().serverAddresses(),
             parts.drift().floating().addresses()),
-        parts.sharedOverrides().published());
+        parts.sharedOverrides().published(),
+        parts.arrivals().report());
   }
 
   /**

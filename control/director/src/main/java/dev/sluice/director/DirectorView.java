@@ -13,6 +13,7 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.announce.AnnounceReporter;
 import dev.sluice.director.catalog.ServerPauseReason;
+import dev.sluice.director.floating.FloatingAddressManager;
 import dev.sluice.director.override.ChangeSharingContext;
 import dev.sluice.director.override.DrainedDirectorHosts;
 import dev.sluice.director.override.RuntimeOverrides;
@@ -197,7 +198,7 @@ public final class DirectorView {
 
   /**
    * Returns the servers of a pool that get no new clients for the moment because several handshakes
-   * have failed there ({@code redispatch}), each with the reason.
+   * have failed there ({@code redispatch}) or they lack the VIP, each with the reason.
    */
   public Map<RealKey, ServerPauseReason> pausedServers(VirtualServer.Key pool) {
     return parts.catalog().paused(pool);
@@ -255,6 +256,11 @@ public final class DirectorView {
   /** Returns whether the clients have left a drained site, as a response to a waiting operator. */
   public ServerWaitAnswer siteWaitStatus(String site) {
     return parts.siteClients().buildWaitResponse(site);
+  }
+
+  /** Returns whether the clients have left this director, as a response to a waiting operator. */
+  public ServerWaitAnswer directorWaitStatus() {
+    return parts.arrivals().buildWaitResponse();
   }
 
   /** Returns the time at which an operator drained this director, or null if it is not drained. */
@@ -399,6 +405,15 @@ public final class DirectorView {
    */
   public List<FloatingReport> floating() {
     return parts.floating().reports();
+  }
+
+  /**
+   * Returns whether this director or a peer has a {@code floating_address} block for an address.
+   */
+  public boolean isFloating(InetAddress address) {
+    return parts.drift().floating().addresses().contains(address)
+        || parts.peers().all().stream()
+            .anyMatch(peer -> FloatingAddressManager.addressesOf(peer).contains(address));
   }
 
   /** Returns the state of this director's site, or null if no site is configured. */

@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  *     report them
  * @param changes the runtime overrides that {@code share_changes} replicates; null if its release
  *     lacks that feature
+ * @param arrivals what the director has seen of the clients of its VRRP addresses
  */
 public record DirectorSummary(
     String name,
@@ -55,7 +56,8 @@ public record DirectorSummary(
     @Nullable DrainedServerUsage serverUsage,
     @Nullable DrainStatus drainStatus,
     @Nullable PeerReport report,
-    @Nullable SharedChangesReport changes) {
+    @Nullable SharedChangesReport changes,
+    ClientArrivalReport arrivals) {
   /** The maximum number of {@code maglev} digests in a summary. */
   public static final int MAX_TABLES = 1 << 14;
 

@@ -1,19 +1,32 @@
 package dev.sluice.vrrp;
 
 /**
- * How long a director has been part of its cluster, which breaks the tie between two masters with
- * the same priority (rule V-55a in docs/development/vrrp.md).
+ * A director's claim to its VIPs, which breaks the tie between two masters with the same priority
+ * (rule V-55a in docs/development/vrrp.md).
  */
 public enum Seniority {
-  /** The director has no peers, or knows them only by their adverts. VRRP's own rule applies. */
+  /** The director has no peers. VRRP's own rule applies. */
   NONE,
-
   /**
-   * The director has heard no peer since its start. If it is master, its switch port may merely
-   * have hidden the real master.
+   * The director has neither served a client nor agreed with a peer since its start. If it is
+   * master, its switch port may merely have hidden the real master.
    */
   NEWCOMER,
+  /**
+   * The director has agreed with a peer on the masters, but has served no client, and another
+   * director may have.
+   */
+  MEMBER,
+  /** The director has served clients, or knows from all its peers that nobody has. */
+  ESTABLISHED;
 
-  /** The director has been in contact with a peer since its start, and agreed on the masters. */
-  ESTABLISHED
+  /** Returns whether such a master goes on with its adverts against a higher address. */
+  public boolean insists() {
+    return this == MEMBER || this == ESTABLISHED;
+  }
+
+  /** Returns whether such a master yields to a lower address that goes on with its adverts. */
+  public boolean defers() {
+    return this == NEWCOMER || this == MEMBER;
+  }
 }

@@ -37,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  * @param stopping whether the daemon is about to stop, in which case no backup takes over, even if
  *     there is no master
  * @param seniority what breaks the tie with another master that has the same priority
+ * @param backedUp the instances, by name, that a connected peer also runs. That peer could take
+ *     over, so their addresses get a lease.
  */
 public record VrrpTakeoverHolds(
     TrackerReading plane,
@@ -48,7 +50,8 @@ public record VrrpTakeoverHolds(
     Set<InetAddress> keptAddresses,
     @Nullable PlannedVipMove move,
     boolean stopping,
-    Seniority seniority) {
+    Seniority seniority,
+    Set<String> backedUp) {
   /** The value in which no instance is held back. */
   public static final VrrpTakeoverHolds NONE =
       new VrrpTakeoverHolds(new TrackerReading.Unknown(), "", Duration.ZERO, Map.of());
@@ -57,6 +60,7 @@ public record VrrpTakeoverHolds(
     unforwardedAddresses = Map.copyOf(unforwardedAddresses);
     preemptionBlockers = Map.copyOf(preemptionBlockers);
     keptAddresses = Set.copyOf(keptAddresses);
+    backedUp = Set.copyOf(backedUp);
   }
 
   /** Creates holds without connection sync, preemption blockers, kept addresses or a handover. */
@@ -75,7 +79,8 @@ public record VrrpTakeoverHolds(
         Set.of(),
         /* move= */ null,
         /* stopping= */ false,
-        Seniority.NONE);
+        Seniority.NONE,
+        Set.of());
   }
 
   /** Returns a copy with connection sync turned on or off. */
@@ -90,7 +95,8 @@ public record VrrpTakeoverHolds(
         keptAddresses,
         move,
         stopping,
-        seniority);
+        seniority,
+        backedUp);
   }
 
   /** Returns a copy with the given handover in progress, or with none if the argument is null. */
@@ -105,7 +111,8 @@ public record VrrpTakeoverHolds(
         keptAddresses,
         handover,
         stopping,
-        seniority);
+        seniority,
+        backedUp);
   }
 
   /** Returns a copy with the given reasons not to preempt, by instance name. */
@@ -120,7 +127,8 @@ public record VrrpTakeoverHolds(
         keptAddresses,
         move,
         stopping,
-        seniority);
+        seniority,
+        backedUp);
   }
 
   /** Returns a copy with the given addresses to keep after leaving MASTER. */
@@ -135,7 +143,8 @@ public record VrrpTakeoverHolds(
         addresses,
         move,
         stopping,
-        seniority);
+        seniority,
+        backedUp);
   }
 
   /** Returns a copy for a daemon that is about to stop. */
@@ -150,11 +159,12 @@ public record VrrpTakeoverHolds(
         keptAddresses,
         move,
         true,
-        seniority);
+        seniority,
+        backedUp);
   }
 
-  /** Returns a copy with the given seniority. */
-  public VrrpTakeoverHolds withSeniority(Seniority next) {
+  /** Returns a copy with the given seniority, and the instances that a peer also runs. */
+  public VrrpTakeoverHolds withPeers(Seniority next, Set<String> instances) {
     return new VrrpTakeoverHolds(
         plane,
         planeEvidence,
@@ -165,6 +175,7 @@ public record VrrpTakeoverHolds(
         keptAddresses,
         move,
         stopping,
-        next);
+        next,
+        instances);
   }
 }

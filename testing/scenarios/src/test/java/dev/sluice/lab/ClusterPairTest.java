@@ -218,6 +218,81 @@ class ClusterPairTest {
     assertThat(held.kept()).as("%s", lab.logs(60)).isEqualTo(Map.of(80, CONNECTIONS));
   }
 
+  /** A cloud's network learns of a gratuitous ARP late, and the operator reboots at once. */
+  @Test
+  @Order(6)
+  void aDrainWaitsForARouterThatFollowsAfterFiveSeconds() {
+    undrain();
+    List<String> results = new CopyOnWriteArrayList<>();
+    try (var timers = Executors.newScheduledThreadPool(2)) {
+      pinVip(pair.a);
+      var _ =
+          timers.scheduleWithFixedDelay(
+              () -> results.add(failure(pair.client, PATIENT_MILLIS)),
+              0,
+              20,
+              TimeUnit.MILLISECONDS);
+      var _ =
+          timers.submit(() -> {
+            pair.b.awaitMaster("web", VIP);
+            return timers.schedule(() -> pinVip(pair.b), 5, TimeUnit.SECONDS);
+          });
+      pair.a.runCommand("drain", "director", "--wait").orThrow();
+      assertThat(pair.client.exec("ip", "neighbor", "show", VIP)).contains(macOf(pair.b.host()));
+      pair.lan.isolate(pair.a.host());
+      int enough = results.size() + 20;
+      lab.await("requests after the drain", () -> results.size() >= enough);
+    } finally {
+      pair.lan.readmit(pair.a.host());
+      pair.client.ip("neighbor", "del", VIP, "dev", "eth0");
+    }
+    assertThat(results).as("%s", lab.logs(60)).containsOnly("");
+  }
+
+  @Test
+  @Order(7)
+  void aRouterThatMissesTheMoveIsNamedAndLaterCorrected() {
+    undrain();
+    LabHost router = pair.client;
+    HeldConnections held = HeldConnections.hold(router, VIP, 80, 1, 4);
+    pinVip(pair.a);
+    ExternalCommand.Result late =
+        pair.a.runCommand("drain", "director", "--wait", "--deadline", "5s");
+    assertThat(late.status()).as(late.err()).isEqualTo(3);
+    assertThat(late.err()).contains(macOf(router));
+    pair.both().forEach(d -> d.awaitOutput("status", "clients_misdirected", macOf(router)));
+
+    // An entry that is reachable for hours, but that a gratuitous ARP can change.
+    router.sysctl("net.ipv4.neigh.eth0.base_reachable_time_ms", "14400000");
+    router.ip(
+        "neighbor",
+        "change",
+        VIP,
+        "lladdr",
+        macOf(pair.a.host()),
+        "dev",
+        "eth0",
+        "nud",
+        "reachable");
+    pair.a.runCommand("drain", "director", "--wait").orThrow();
+    assertThat(held.kept()).as(held.log()).isEqualTo(Map.of(80, 4));
+  }
+
+  private void undrain() {
+    lab.await(
+        "lb1 to be master",
+        () -> pair.a.holds(VIP) || pair.a.runCommand("undrain", "director").status() == 0);
+    awaitPair();
+  }
+
+  private void pinVip(LabDirector at) {
+    pair.client.ip("neighbor", "replace", VIP, "lladdr", macOf(at.host()), "dev", "eth0");
+  }
+
+  private static String macOf(LabHost host) {
+    return host.exec("ip", "link", "show", "eth0").replaceFirst("(?s).*ether (\\S+).*", "$1");
+  }
+
   /** Runs sluice with a private /etc that has the key. */
   private static Path launcherWithKey(Lab lab) throws IOException {
     Path etc = lab.folder("etc");

@@ -5,6 +5,7 @@ import dev.sluice.api.ExitCode;
 import dev.sluice.api.control.ControlClient.RefusedException;
 import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.api.override.ServiceChange;
@@ -158,10 +159,14 @@ public final class HostDrainCall {
               idle.addAndGet(answer.done() ? answer.idle() : 0);
               return answer;
             });
-    if (sendDirectorCommand(/* undrain= */ false, /* checkOnly= */ false, now) != ExitCode.OK) {
+    DirectorAnswer moved = requestMove(/* undrain= */ false, /* checkOnly= */ false, now);
+    if (DirectorDrainCall.exitStatus(moved) != ExitCode.OK) {
       printError(
           "the server is drained, but the director is not: repeat the command, or run " + UNDRAIN);
       return ExitCode.FAILED;
+    }
+    if (!force && !haveClientsLeft(moved, timeoutNanos == null ? null : begun + timeoutNanos)) {
+      return ExitCode.NO;
     }
     if (status == ExitCode.OK && idle.get() > 0) {
       printError(
@@ -181,6 +186,15 @@ public final class HostDrainCall {
               + UNDRAIN);
     }
     return status;
+  }
+
+  private boolean haveClientsLeft(DirectorAnswer moved, @Nullable Long deadline) {
+    DirectorAnswer answer = DirectorDrainCall.awaitDeparture(context, moved, KIND, deadline);
+    responses.put("director", ApiJson.toJson(answer));
+    if (answer.result() != MoveResult.DONE) {
+      printError("do not shut this machine down yet: " + answer.reason());
+    }
+    return answer.result() == MoveResult.DONE;
   }
 
   /** Returns whether an earlier command keeps all clients away from the server, in any case. */
@@ -357,6 +371,10 @@ public final class HostDrainCall {
    * until {@code deadline}, a {@link System#nanoTime} value.
    */
   private int sendDirectorCommand(boolean undrain, boolean checkOnly, long deadline) {
+    return DirectorDrainCall.exitStatus(requestMove(undrain, checkOnly, deadline));
+  }
+
+  private DirectorAnswer requestMove(boolean undrain, boolean checkOnly, long deadline) {
     var order =
         new DirectorOrder(undrain, force, true, checkOnly, context.terminal().user(), !undrain);
     DirectorAnswer answer =
@@ -370,7 +388,7 @@ public final class HostDrainCall {
       print(text);
     }
     printError(answer.note());
-    return status;
+    return answer;
   }
 
   private int await(

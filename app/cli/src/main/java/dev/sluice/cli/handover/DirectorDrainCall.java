@@ -2,6 +2,9 @@ package dev.sluice.cli.handover;
 
 import dev.sluice.api.ApiJson;
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.control.ControlClient.Connection;
+import dev.sluice.api.control.ControlClient.NoDaemonException;
+import dev.sluice.api.control.ControlClient.RefusedException;
 import dev.sluice.api.maintenance.DirectorAnswer;
 import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.maintenance.MoveResult;
@@ -20,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -33,8 +37,8 @@ import picocli.CommandLine.ParseResult;
  * (data center), to other directors and back.
  *
  * <p>The daemon decides on the handover and performs it. This class sends the request, repeats it
- * until the deadline while the daemon refuses, waits for the clients of a site to leave, and
- * formats the response.
+ * until the deadline while the daemon refuses, waits for the clients to leave, and formats the
+ * response.
  */
 public final class DirectorDrainCall {
   public static final String KIND = "director";
@@ -44,6 +48,9 @@ public final class DirectorDrainCall {
 
   /** How long to wait for the clients of a site to leave if no deadline was given. */
   private static final long DEFAULT_SITE_TIMEOUT_NANOS = 120 * RETRY_INTERVAL_NANOS;
+
+  /** The daemon needs this long to confirm two quiet seconds, even if the deadline has passed. */
+  private static final long MIN_WATCH_NANOS = 4 * RETRY_INTERVAL_NANOS;
 
   private DirectorDrainCall() {}
 
@@ -121,6 +128,10 @@ public final class DirectorDrainCall {
               context, site, answer, nanos == null ? end + DEFAULT_SITE_TIMEOUT_NANOS : end);
     }
     int status = exitStatus(answer);
+    if (site == null && command.awaitsClients() && status == ExitCode.OK) {
+      answer = awaitDeparture(context, answer, KIND, nanos == null ? null : end);
+      status = answer.result() == MoveResult.DONE ? ExitCode.OK : ExitCode.NO;
+    }
     if (output == OutputFormat.JSON) {
       context.terminal().out().println(ApiJson.toJson(answer));
     } else if (status == ExitCode.OK) {
@@ -155,6 +166,49 @@ public final class DirectorDrainCall {
     return answer;
   }
 
+  /**
+   * Watches a director whose VIPs have moved until no client arrives there any longer, and returns
+   * the response to its drain.
+   *
+   * @param kind what the operator has drained
+   * @param deadline a {@link System#nanoTime} value, or null for the default time after the move
+   */
+  public static DirectorAnswer awaitDeparture(
+      Subcommand.Context context, DirectorAnswer moved, String kind, @Nullable Long deadline) {
+    long now = System.nanoTime();
+    long end =
+        deadline == null
+            ? now + TimeUnit.SECONDS.toNanos(ServerWait.DIRECTOR_WAIT_SECONDS)
+            : now + Math.max(deadline - now, MIN_WATCH_NANOS);
+    var progress = new WaitProgressPrinter(context.terminal().err()::println);
+    while (true) {
+      ServerWaitAnswer clients = DaemonClient.request(context.runtime(), DirectorDrainCall::watch);
+      if (clients.done()) {
+        clients.notes().forEach(context.terminal()::printError);
+        return moved;
+      }
+      if (clients.futile() || end - System.nanoTime() <= 0) {
+        return moved.after(kind, clients);
+      }
+      if (System.nanoTime() - now > MIN_WATCH_NANOS) {
+        progress.show(clients.waitingFor());
+      }
+    }
+  }
+
+  private static ServerWaitAnswer watch(Connection daemon)
+      throws NoDaemonException, RefusedException {
+    try {
+      return daemon.send(new Request.Wait(ServerWait.forDirector(1)), ServerWaitAnswer.class);
+    } catch (RefusedException e) {
+      if (!e.unknown() && !String.valueOf(e.getMessage()).contains(KIND)) {
+        throw e;
+      }
+      String note = "the daemon is older than this command, and cannot see where clients arrive";
+      return new ServerWaitAnswer(true, false, 0, 0, List.of(), List.of(note));
+    }
+  }
+
   private static DirectorAnswer awaitClients(
       Subcommand.Context context, String site, DirectorAnswer drained, long deadline) {
     var request = new Request.Wait(new ServerWait(ServerWait.Until.DRAINED, null, null, 1, site));
@@ -163,7 +217,7 @@ public final class DirectorDrainCall {
     while (deadline - System.nanoTime() > 0) {
       ServerWaitAnswer clients =
           DaemonClient.request(context.runtime(), request, ServerWaitAnswer.class);
-      answer = drained.after(site, clients);
+      answer = drained.after("site " + site, clients);
       if (clients.done() || clients.futile()) {
         break;
       }

@@ -83,9 +83,7 @@ final class WhyRealServerFormatter {
     if (r.silent()) {
       text.append("    passive_check stopped new connections to it: it did not answer clients\n");
     } else if (r.paused() != null) {
-      text.append("    it gets no new clients until its checks have a result: ")
-          .append(r.paused())
-          .append('\n');
+      text.append("    it gets no new clients for now: ").append(r.paused()).append('\n');
     }
     if (r.redispatched() != null && r.redispatched() > 0) {
       text.append("    new connections redispatched from it to other servers so far: ")

@@ -39,6 +39,9 @@ public final class ServerStateWaitHandler {
    * response.
    */
   public static Answer await(ServerWait wait, CoreThread core, DirectorLoop director) {
+    if (wait.director() != null) {
+      return Answer.of(poll(wait.waitSeconds(), core, director.view()::directorWaitStatus));
+    }
     String site = wait.site();
     if (site != null) {
       return Answer.of(poll(wait.waitSeconds(), core, () -> director.view().siteWaitStatus(site)));
@@ -70,7 +73,8 @@ public final class ServerStateWaitHandler {
   public static DirectorAnswer awaitSiteDrained(
       String site, DirectorAnswer drained, CoreThread core, DirectorLoop director) {
     return drained.after(
-        site, poll(SITE_DRAIN_TIMEOUT_SECONDS, core, () -> director.view().siteWaitStatus(site)));
+        "site " + site,
+        poll(SITE_DRAIN_TIMEOUT_SECONDS, core, () -> director.view().siteWaitStatus(site)));
   }
 
   private static ServerWaitAnswer poll(

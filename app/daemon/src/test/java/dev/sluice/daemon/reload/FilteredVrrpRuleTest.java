@@ -9,6 +9,7 @@ import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.director.peer.PeerProblems;
+import dev.sluice.sync.ClientArrivalReport;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Impairment;
 import dev.sluice.sync.DirectorSummary.Router;
@@ -88,7 +89,8 @@ class FilteredVrrpRuleTest {
             null,
             null,
             report,
-            null);
+            null,
+            ClientArrivalReport.NONE);
     return Objects.toString(
         FilteredVrrpRule.refusalOnMaster(
             parse(SYNC + INSTANCE), Set.of("web"), List.of(peer), parse(OTHER_PORT), "reload"),

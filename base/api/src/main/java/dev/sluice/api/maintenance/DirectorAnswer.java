@@ -59,10 +59,11 @@ public record DirectorAnswer(
   }
 
   /**
-   * Returns this response to {@code drain site}, updated with the result of waiting for the site's
-   * clients to leave.
+   * Returns this response to a drain, updated with the result of waiting for the clients to leave.
+   *
+   * @param drained the words after {@code undrain} in the command that ends the drain
    */
-  public DirectorAnswer after(String site, ServerWaitAnswer clients) {
+  public DirectorAnswer after(String drained, ServerWaitAnswer clients) {
     var reasons = new ArrayList<String>();
     if (reason != null && result == MoveResult.DONE) {
       reasons.add(reason);
@@ -70,7 +71,7 @@ public record DirectorAnswer(
     reasons.addAll(clients.waitingFor());
     reasons.addAll(clients.notes());
     if (!clients.done() && !clients.futile()) {
-      reasons.add("the drain stays active until 'sluice undrain site " + site + "'");
+      reasons.add("the drain stays active until 'sluice undrain " + drained + "'");
     }
     return new DirectorAnswer(
         clients.done() ? MoveResult.DONE : MoveResult.NOBODY,

@@ -39,6 +39,11 @@ public record DirectorOrder(
     this(back, force, waits, dryRun, null);
   }
 
+  /** Returns whether a drain of the director is finished only when its clients have left. */
+  public boolean awaitsClients() {
+    return waits && !back && !force && !dryRun;
+  }
+
   /** Returns a copy that is a dry run. */
   public DirectorOrder asDryRun() {
     return new DirectorOrder(back, force, waits, true, by, survivesReboot);

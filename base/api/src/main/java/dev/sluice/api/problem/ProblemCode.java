@@ -137,6 +137,10 @@ public enum ProblemCode {
       WARNING,
       "This director does not take an address over from its peer, because it would fail clients that the peer serves.",
       "give both directors the same services ('sluice diff --peer'), and restore this director's access to its servers"),
+  CLIENTS_MISDIRECTED(
+      WARNING,
+      "Clients of a VIP have been arriving for 10 s at a director that does not have the VIP. They fail when that director goes down, or already now if it does not forward them with eBPF. The master repeats its gratuitous ARP if connection sync runs.",
+      "on the router with that MAC address, delete the VIP's ARP or neighbor entry or correct its route, and make it accept gratuitous ARP"),
   ALL_DIRECTORS_DRAINED(
       WARNING,
       "Every director is drained, and one of them serves anyway.",

@@ -257,6 +257,37 @@ public final class VipOwnershipTable {
     return snapshot.unrouted().contains(address) ? Serving.UNROUTED : Serving.ABSENT;
   }
 
+  /** Returns whether an interface other than the loopback has this address. */
+  public boolean isOwned(InetAddress address) {
+    HostAddresses snapshot = hostAddresses;
+    return snapshot != null && snapshot.owned().contains(address);
+  }
+
+  /**
+   * Returns the VIPs for which this host is a real server that the operator has prepared. No {@code
+   * director} line then shows which frames the master has forwarded.
+   */
+  public Set<InetAddress> vipsOfUnlistedLocalServers(ServiceTable table) {
+    HostAddresses snapshot = hostAddresses;
+    if (snapshot == null) {
+      return Set.of();
+    }
+    return Stream.concat(
+            owners.byAddress().keySet().stream()
+                .filter(vip -> snapshot.local().contains(vip) && !owners.onLoopback().contains(vip))
+                .filter(vip -> !snapshot.owned().contains(vip)),
+            table.services().stream()
+                .filter(service -> hasDirectLocalServer(service, snapshot))
+                .flatMap(service -> addressesOf(service.key()).stream()))
+        .filter(vip -> !localServerVips.contains(vip))
+        .collect(Collectors.toSet());
+  }
+
+  private static boolean hasDirectLocalServer(ServiceTable.Service service, HostAddresses host) {
+    return service.reals().stream()
+        .anyMatch(r -> !r.method().translates() && host.local().contains(r.key().address()));
+  }
+
   /** Returns whether the kernel is known not to accept packets for this address. */
   public boolean isKnownNotLocal(InetAddress address) {
     HostAddresses snapshot = hostAddresses;
@@ -380,9 +411,7 @@ public final class VipOwnershipTable {
     HostAddresses snapshot = hostAddresses;
     return snapshot != null
         && localServerVips.contains(service.key().address())
-        && service.reals().stream()
-            .anyMatch(
-                r -> !r.method().translates() && snapshot.local().contains(r.key().address()));
+        && hasDirectLocalServer(service, snapshot);
   }
 
   /**

@@ -29,9 +29,9 @@ import java.util.stream.Stream;
  * daemon is still unreachable.
  *
  * <p>A host counts as powered off only if neither its server nor its sync port responds, so that a
- * stopped daemon or a blocked sync port takes no server out. A check through the VIP would be more
- * direct, but would fail when {@code apply --all} tests the very first configuration on one
- * director, because the other director has no configuration file yet and so lacks the VIP.
+ * stopped daemon or a blocked sync port takes no server out. {@link PeerServerProber} observes the
+ * VIP itself; this inference remains for UDP and mark services, and for probes that a firewall
+ * drops.
  *
  * <p>{@link UnusableServerFinder} owns the instance and uses it on the core thread.
  */
@@ -121,7 +121,8 @@ final class BootingPeerDetector {
     }
   }
 
-  private Stream<InetAddress> addressesOf(Peer peer) {
+  /** Returns the addresses under which a peer is, or last was, a director or a server. */
+  Stream<InetAddress> addressesOf(Peer peer) {
     return Stream.concat(
         Stream.of(peer.address()), serverAddresses.getOrDefault(peer.address(), Set.of()).stream());
   }

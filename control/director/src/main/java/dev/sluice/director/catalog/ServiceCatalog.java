@@ -53,6 +53,10 @@ public final class ServiceCatalog {
   private Map<VirtualServer.Key, Set<RealKey>> looping = Map.of();
 
   private final Map<VirtualServer.Key, Map<RealKey, ServerPauseReason>> paused = new HashMap<>();
+
+  /** The servers on peers that lack the VIP, by pool. They count as paused. */
+  private Map<VirtualServer.Key, Map<RealKey, ServerPauseReason>> withheld = Map.of();
+
   private ServiceTable.Blocked blocked = ServiceTable.Blocked.NOBODY;
   private long exclusionVersion;
   private long poolVersion;
@@ -167,8 +171,19 @@ public final class ServiceCatalog {
    * no new table.
    */
   void setPaused(VirtualServer.Key pool, Map<RealKey, ServerPauseReason> servers) {
-    tableVersion += unreachableFlags(servers).equals(unreachableFlags(paused(pool))) ? 0 : 1;
+    Map<RealKey, ServerPauseReason> before = paused.getOrDefault(pool, Map.of());
+    tableVersion += unreachableFlags(servers).equals(unreachableFlags(before)) ? 0 : 1;
     paused.compute(pool, (_, _) -> servers.isEmpty() ? null : servers);
+  }
+
+  /** Returns whether a server is paused because its handshakes or datagrams fail. */
+  boolean isFailing(VirtualServer.Key pool, RealKey server) {
+    return paused.getOrDefault(pool, Map.of()).containsKey(server);
+  }
+
+  void setWithheld(Map<VirtualServer.Key, Map<RealKey, ServerPauseReason>> servers) {
+    tableVersion += servers.equals(withheld) ? 0 : 1;
+    withheld = servers;
   }
 
   private static Map<RealKey, Boolean> unreachableFlags(Map<RealKey, ServerPauseReason> servers) {
@@ -179,12 +194,19 @@ public final class ServiceCatalog {
 
   /** Returns the paused servers of a pool, with the reasons. */
   public Map<RealKey, ServerPauseReason> paused(VirtualServer.Key pool) {
-    return paused.getOrDefault(pool, Map.of());
+    Map<RealKey, ServerPauseReason> failing = paused.getOrDefault(pool, Map.of());
+    Map<RealKey, ServerPauseReason> withoutVip = withheld.get(pool);
+    if (withoutVip == null) {
+      return failing;
+    }
+    Map<RealKey, ServerPauseReason> all = new HashMap<>(failing);
+    all.putAll(withoutVip);
+    return all;
   }
 
   /** Returns whether any server is paused. */
   public boolean hasPausedServers() {
-    return !paused.isEmpty();
+    return !paused.isEmpty() || !withheld.isEmpty();
   }
 
   private ServiceTable.Service withPauses(ServiceTable.Service s) {

@@ -18,10 +18,13 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.sync.DirectorHealthReport;
+import dev.sluice.sync.SyncSnapshot.Peer;
+import java.net.InetAddress;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -217,6 +220,11 @@ public final class ServiceReconciler {
   /** Handles the state of the peer directors, which may also be real servers. */
   public void on(DirectorInput.Peers peers) {
     unusable.onPeers(peers.peers());
+  }
+
+  /** Returns the addresses under which a peer may be a real server. */
+  Stream<InetAddress> addressesOf(Peer peer) {
+    return unusable.addressesOf(peer);
   }
 
   /** Returns the service's servers whose BFD session is down, each with the reason. */

@@ -12,6 +12,7 @@ import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.PoolStatus;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.sync.SyncSnapshot.Peer;
+import java.net.InetAddress;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -19,6 +20,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Finds the real servers that must get no clients whatever their health checks say, and marks them
@@ -78,6 +80,10 @@ final class UnusableServerFinder {
   /** Records the state of a BFD session, and marks all pools as dirty if it has changed. */
   void on(DirectorInput.BfdSession session) {
     allDirty |= bfdChecks.onSessionState(session.name(), session.up(), session.evidence());
+  }
+
+  Stream<InetAddress> addressesOf(Peer peer) {
+    return bootingPeers.addressesOf(peer);
   }
 
   void onPeers(List<Peer> peers) {

@@ -2,18 +2,25 @@ package dev.sluice.director.election;
 
 import dev.sluice.director.cluster.PeerTracker;
 import dev.sluice.director.cluster.VrrpInstanceSummarizer;
+import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.port.ClockReading;
 import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.EffectOutbox;
+import dev.sluice.sync.ClientArrivalReport.Misdirected;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Makes a VRRP master repeat its gratuitous ARP (GARP) when a peer director reconnects, or when a
@@ -26,11 +33,19 @@ import java.util.Map;
  * connection. The same happens when a second master, whose adverts were lost, leaves. A new GARP
  * corrects the ARP entries.
  *
+ * <p>A router may also miss a GARP. The master therefore repeats it, at growing intervals, while a
+ * peer reports clients of its addresses. With IPVS, where a backup drops such clients, it also does
+ * so for a minute after each move.
+ *
  * <p>Each connected peer publishes a <em>summary</em> of its state, in which a {@link Router} is
  * one of its VRRP instances. {@link #reconcile} compares these instances with those of its previous
  * call. The director calls it on the core thread.
  */
 public final class GarpRefresher {
+  private static final long MAX_REPEAT_NANOS = 10 * ClockReading.SECOND;
+  private static final long AFTER_MOVE_NANOS = 60 * ClockReading.SECOND;
+
+  private final PlaneLoader loader;
   private final PeerTracker peers;
   private final VrrpController instances;
   private final EffectOutbox out;
@@ -42,7 +57,19 @@ public final class GarpRefresher {
    */
   private long sendAtNanos = ClockReading.NEVER;
 
-  public GarpRefresher(PeerTracker peers, VrrpController instances, EffectOutbox out) {
+  /** The instances that have followed another master, and have not taken over since. */
+  private final Set<String> following = new HashSet<>();
+
+  private final Map<String, Long> movedHereNanos = new HashMap<>();
+  private final Map<String, Repeat> repeats = new HashMap<>();
+  private boolean ticked;
+
+  /** The next repetition of one instance's GARP, and the interval that follows it. */
+  private record Repeat(long dueNanos, long intervalNanos) {}
+
+  public GarpRefresher(
+      PlaneLoader loader, PeerTracker peers, VrrpController instances, EffectOutbox out) {
+    this.loader = loader;
     this.peers = peers;
     this.instances = instances;
     this.out = out;
@@ -53,6 +80,76 @@ public final class GarpRefresher {
    * affected local masters. A peer has reconnected if it has a summary now and had none before.
    */
   public void reconcile(ClockReading now) {
+    onPeerChanges(now);
+    if (ticked) {
+      ticked = false;
+      repeat(now.nanos());
+    }
+  }
+
+  /** Makes the repetitions due. Called once a second. */
+  public void tick() {
+    ticked = true;
+  }
+
+  private void repeat(long now) {
+    Set<InetAddress> misdirected =
+        peers.electionPeers().stream()
+            .flatMap(peer -> Stream.ofNullable(peer.summary()))
+            .flatMap(summary -> summary.arrivals().misdirected().stream())
+            .map(Misdirected::address)
+            .collect(Collectors.toSet());
+    recordMoves(now);
+    List<String> names =
+        soleMasters()
+            .filter(instance ->
+                movedHereNanos.containsKey(instance.name())
+                    || instance.addresses().stream().anyMatch(misdirected::contains)
+                    || instance.excluded().stream().anyMatch(misdirected::contains))
+            .map(VrrpStatus.Instance::name)
+            .toList();
+    repeats.keySet().retainAll(names);
+    List<String> due = new ArrayList<>();
+    for (String name : names) {
+      Repeat repeat = repeats.getOrDefault(name, new Repeat(now, ClockReading.SECOND));
+      // The ticks come a little late, by different amounts.
+      if (now + ClockReading.SECOND / 2 >= repeat.dueNanos) {
+        due.add(name);
+        long interval = repeat.intervalNanos;
+        repeats.put(name, new Repeat(now + interval, Math.min(2 * interval, MAX_REPEAT_NANOS)));
+      }
+    }
+    if (!due.isEmpty()) {
+      out.add(new DirectorEffect.SendGratuitousArp(due));
+    }
+  }
+
+  /** A master that has never followed another one may be a newcomer behind a slow switch port. */
+  private void recordMoves(long now) {
+    movedHereNanos.values().removeIf(movedAt -> now - movedAt > AFTER_MOVE_NANOS);
+    // behindFirewall() is true if IPVS forwards.
+    for (VrrpStatus.Instance instance :
+        loader.behindFirewall() ? instances.all() : List.<VrrpStatus.Instance>of()) {
+      if (instance.state() != VrrpState.MASTER && instance.master() != null) {
+        following.add(instance.name());
+      } else if (instance.state() == VrrpState.MASTER && following.remove(instance.name())) {
+        movedHereNanos.put(instance.name(), now);
+      }
+    }
+  }
+
+  /** Skips instances that have a second master. VRRP itself makes the winner send GARPs. */
+  private Stream<VrrpStatus.Instance> soleMasters() {
+    List<Router> otherMasters = masters(routersByPeer);
+    return instances.all().stream()
+        .filter(instance -> instance.state() == VrrpState.MASTER && !instance.resigning())
+        .filter(instance ->
+            otherMasters.isEmpty()
+                || otherMasters.stream()
+                    .noneMatch(VrrpInstanceSummarizer.of(instance)::isSameVirtualRouter));
+  }
+
+  private void onPeerChanges(ClockReading now) {
     Map<InetAddress, List<Router>> before = routersByPeer;
     routersByPeer = new HashMap<>();
     for (Peer peer : peers.electionPeers()) {
@@ -73,18 +170,12 @@ public final class GarpRefresher {
     // Ignore peers that have disconnected, because they may still be MASTER.
     before.keySet().retainAll(routersByPeer.keySet());
     List<Router> formerMasters = masters(before);
-    // Skip instances that still have a second master. VRRP itself makes the winner send GARPs.
-    List<Router> otherMasters = masters(routersByPeer);
     List<String> names =
-        instances.all().stream()
-            .filter(instance -> instance.state() == VrrpState.MASTER && !instance.resigning())
+        soleMasters()
             .filter(instance ->
                 peerReturned
                     || formerMasters.stream()
                         .anyMatch(VrrpInstanceSummarizer.of(instance)::isSameVirtualRouter))
-            .filter(instance ->
-                otherMasters.stream()
-                    .noneMatch(VrrpInstanceSummarizer.of(instance)::isSameVirtualRouter))
             .map(VrrpStatus.Instance::name)
             .toList();
     if (!names.isEmpty()) {

@@ -4,39 +4,38 @@ import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.vrrp.Seniority;
-import dev.sluice.vrrp.VrrpState;
-import dev.sluice.vrrp.VrrpStatus.Instance;
 import java.util.List;
+import java.util.Objects;
 
 /**
- * Derives this director's {@link Seniority} from what it has heard of its peers since its start.
+ * Derives this director's {@link Seniority} from the clients that it has served, and from what it
+ * has heard of its peers since its start.
  *
  * <p>When a slow switch port begins to forward, connection sync may connect before the first advert
  * arrives. A peer therefore counts only once it no longer competes with this director as master.
  */
 final class SeniorityTracker {
   private boolean hasPeers;
-  private boolean followedMaster;
+  private boolean served;
+  private boolean peerServed;
   private boolean agreedWithPeer;
 
-  void update(List<Instance> instances, List<Router> routers, List<Peer> peers) {
+  /** Whether all peers have agreed at the same time, so that none of them was a hidden master. */
+  private boolean agreedWithAll;
+
+  void update(List<Router> routers, List<Peer> peers) {
     hasPeers = !peers.isEmpty();
-    if (agreedWithPeer) {
-      return;
+    List<DirectorSummary> summaries =
+        peers.stream().map(Peer::summary).filter(Objects::nonNull).toList();
+    peerServed |= summaries.stream().anyMatch(summary -> summary.arrivals().served());
+    if (!agreedWithAll
+        && !summaries.isEmpty()
+        && summaries.stream()
+            .flatMap(summary -> summary.routers().stream())
+            .noneMatch(remote -> competes(remote, routers))) {
+      agreedWithPeer = true;
+      agreedWithAll = summaries.size() == peers.size();
     }
-    followedMaster |=
-        instances.stream().anyMatch(i -> i.state() == VrrpState.BACKUP && i.master() != null);
-    boolean connected = false;
-    for (Peer peer : peers) {
-      DirectorSummary summary = peer.summary();
-      if (summary != null) {
-        if (summary.routers().stream().anyMatch(remote -> competes(remote, routers))) {
-          return;
-        }
-        connected = true;
-      }
-    }
-    agreedWithPeer = connected;
   }
 
   private static boolean competes(Router remote, List<Router> routers) {
@@ -46,10 +45,23 @@ final class SeniorityTracker {
                 local.state() == DirectorSummary.State.MASTER && local.isSameVirtualRouter(remote));
   }
 
+  void onServed() {
+    served = true;
+  }
+
+  boolean hasServed() {
+    return served;
+  }
+
   Seniority seniority() {
-    if (agreedWithPeer) {
+    if (!hasPeers) {
+      return Seniority.NONE;
+    }
+    // Without any known client, as at a gateway or beside an older peer, VRRP's rule decides
+    // between directors that know each other.
+    if (served || (agreedWithAll && !peerServed)) {
       return Seniority.ESTABLISHED;
     }
-    return hasPeers && !followedMaster ? Seniority.NEWCOMER : Seniority.NONE;
+    return agreedWithPeer ? Seniority.MEMBER : Seniority.NEWCOMER;
   }
 }

@@ -83,6 +83,9 @@ public final class VrrpController {
   private final SeniorityTracker seniority = new SeniorityTracker();
   private List<Peer> peers = List.of();
 
+  /** The names of the instances that a connected peer also runs. */
+  private Set<String> backedUp = Set.of();
+
   /**
    * The addresses whose gateway does not respond here, while no peer reports whether it has the
    * same fault.
@@ -151,7 +154,7 @@ public final class VrrpController {
     }
     routers = List.copyOf(next.instances().stream().map(priorities::toRouter).toList());
     masters.update(all(), routers, peers);
-    seniority.update(all(), routers, peers);
+    updatePeerFacts();
     impairments.invalidate();
     rolesChanged = true;
   }
@@ -160,7 +163,27 @@ public final class VrrpController {
   public void onPeers(List<Peer> next) {
     peers = next;
     masters.update(all(), routers, peers);
-    seniority.update(all(), routers, peers);
+    updatePeerFacts();
+  }
+
+  private void updatePeerFacts() {
+    seniority.update(routers, peers);
+    Map<Integer, List<DirectorSummary.Router>> remote =
+        peers.stream()
+            .flatMap(peer -> Stream.ofNullable(peer.summary()))
+            .flatMap(summary -> summary.routers().stream())
+            .collect(Collectors.groupingBy(DirectorSummary.Router::id));
+    backedUp =
+        IntStream.range(0, routers.size())
+            .filter(i ->
+                remote.getOrDefault(routers.get(i).id(), List.of()).stream()
+                    .anyMatch(routers.get(i)::isSameVirtualRouter))
+            .mapToObj(i -> all().get(i).name())
+            .collect(Collectors.toUnmodifiableSet());
+  }
+
+  SeniorityTracker seniority() {
+    return seniority;
   }
 
   /** Returns the tracker of the masters that the local backups follow. */
@@ -249,7 +272,7 @@ public final class VrrpController {
         withQuorumHolds(holds)
             .withPreemptionBlockers(reasons)
             .withKeptAddresses(keptAddresses)
-            .withSeniority(seniority.seniority())
+            .withPeers(seniority.seniority(), backedUp)
             .withMove(plannedMove);
     out.addIfChanged(new DirectorEffect.SetVrrpHolds(stopping ? all.withStopping() : all));
   }

@@ -11,7 +11,9 @@
  *   <li>{@link VrrpController} sends VRRP its configuration, the holds that keep instances from
  *       preempting, and the moves of a handover. It also sends BFD the sessions that {@link
  *       BfdSessionPlanner} computes.
- *   <li>{@link GarpRefresher} makes a master repeat its gratuitous ARP after a network partition.
+ *   <li>{@link ClientArrivalMonitor} observes at which director the clients arrive.
+ *   <li>{@link GarpRefresher} makes a master repeat its gratuitous ARP after a network partition,
+ *       and while clients arrive at a peer.
  * </ol>
  */
 @NullMarked

@@ -16,6 +16,7 @@ import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.port.EffectOutbox;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
+import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
@@ -210,6 +211,18 @@ public final class FloatingAddressManager {
   public boolean mayStillGetClients() {
     return !entries.isEmpty()
         && entries.values().stream().anyMatch(entry -> entry.reconciler.mayStillGetClients(now));
+  }
+
+  /** Returns the floating IPs that a peer reports. */
+  public static Set<InetAddress> addressesOf(Peer peer) {
+    PeerReport report = peer.summary() == null ? null : peer.summary().report();
+    Set<InetAddress> addresses = report == null ? null : report.floatingAddresses();
+    return addresses == null ? Set.of() : addresses;
+  }
+
+  /** Returns the floating IPs that a peer reports, and for which this director has no block. */
+  public Stream<InetAddress> addressesOnlyAt(Peer peer) {
+    return addressesOf(peer).stream().filter(address -> !entries.containsKey(address));
   }
 
   /** Returns the names of the VRRP instances that have a floating IP. */

@@ -6,10 +6,12 @@ import dev.sluice.api.problem.Subject;
 import dev.sluice.director.floating.FloatingAddressGroup;
 import dev.sluice.director.handover.HandoverPlan.Direction;
 import dev.sluice.director.handover.HandoverPlan.PreparePeers;
+import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -49,7 +51,7 @@ public final class FloatingIpHandoverRules {
    */
   public void publishHolds() {
     List<String> floatingInstances = context.floating().instances();
-    if (floatingInstances.isEmpty() && !stop.isRequested()) {
+    if (floatingInstances.isEmpty() && !stop.isRequested() && !lacksAnyBlock(context)) {
       context.instances().setProviderHolds(Map.of(), Set.of());
       return;
     }
@@ -59,10 +61,39 @@ public final class FloatingIpHandoverRules {
     // that VRRP has already reported, and a new instance needs its hold before it starts.
     floatingInstances.forEach(name -> addHolds(List.of(name), holds));
     for (VrrpFailoverGroup group : context.groups()) {
+      Diagnosis missing = missingBlock(context, group);
+      if (missing != null) {
+        group.names().forEach(name -> holds.put(name, missing.fact()));
+      }
       addHolds(group.names(), holds);
       floatingAddresses(group).vipsToKeep(group.addresses().stream()).forEach(keptAddresses::add);
     }
     context.instances().setProviderHolds(holds, keptAddresses);
+  }
+
+  private static boolean lacksAnyBlock(HandoverContext context) {
+    return context.peers().electionPeers().stream()
+        .anyMatch(peer -> context.floating().addressesOnlyAt(peer).findAny().isPresent());
+  }
+
+  /**
+   * Returns why this director could not take a floating address from the group's master, or null if
+   * it has the master's blocks. An address that no instance lists may belong to any group.
+   */
+  static @Nullable Diagnosis missingBlock(HandoverContext context, VrrpFailoverGroup group) {
+    return context.peers().electionPeers().stream()
+        .filter(group::isMasteredBy)
+        .flatMap(context.floating()::addressesOnlyAt)
+        .filter(address ->
+            group.addresses().contains(address)
+                || context.groups().stream().noneMatch(any -> any.addresses().contains(address)))
+        .map(Addresses::text)
+        .min(Comparator.naturalOrder())
+        .map(address ->
+            new Diagnosis(
+                "this director has no floating_address block for " + address,
+                "copy the master's block into this director's file, and run 'sluice reload'"))
+        .orElse(null);
   }
 
   private void addHolds(List<String> instanceNames, Map<String, String> holds) {
@@ -165,10 +196,11 @@ public final class FloatingIpHandoverRules {
   public List<Problem> problems() {
     List<Problem> problems = new ArrayList<>();
     for (VrrpFailoverGroup group :
-        context.floating().instances().isEmpty()
+        context.floating().instances().isEmpty() && !lacksAnyBlock(context)
             ? List.<VrrpFailoverGroup>of()
             : context.groups()) {
-      Diagnosis fault = floatingAddresses(group).providerFailure();
+      Diagnosis missing = missingBlock(context, group);
+      Diagnosis fault = missing != null ? missing : floatingAddresses(group).providerFailure();
       if (fault != null && group.members().stream().anyMatch(context.instances()::wouldPreempt)) {
         problems.add(
             ProblemCode.DIRECTOR_UNFIT.of(

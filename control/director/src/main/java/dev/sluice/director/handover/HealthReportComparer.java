@@ -6,6 +6,7 @@ import dev.sluice.director.handover.SuccessorShortcoming.Kind;
 import dev.sluice.director.override.DrainedDirectorHosts;
 import dev.sluice.director.plan.ServiceNameLookup;
 import dev.sluice.director.readiness.VipServiceFinder;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.sync.DirectorHealthReport;
 import dev.sluice.sync.DirectorHealthReport.Service;
 import dev.sluice.sync.DirectorSummary;
@@ -189,11 +190,14 @@ final class HealthReportComparer {
 
   private Election localElection(VrrpFailoverGroup group, ComparedDirector other) {
     List<DirectorSummary.Router> routers = group.matchingRouters(context.instances().routers());
+    Diagnosis missingBlock = FloatingIpHandoverRules.missingBlock(context, group);
     // This director's standby is no blocker, because a command that brings addresses here ends it.
     return new Election(
         routers,
         addressesMissingLocally(group, other),
-        context.floating().groupOf(group.names()).preemptionBlocker(),
+        missingBlock != null
+            ? missingBlock.fact()
+            : context.floating().groupOf(group.names()).preemptionBlocker(),
         TrackedProgramRules.failedProgram(context, group, routers),
         /* standbyKind= */ null,
         /* undrainRemedy= */ "");

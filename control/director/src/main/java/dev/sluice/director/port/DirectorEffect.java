@@ -6,6 +6,7 @@ import dev.sluice.api.override.AddressOrder;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.rollout.KnownRevisions;
+import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.bfd.BfdDesiredState;
 import dev.sluice.check.CheckId;
@@ -92,6 +93,22 @@ public sealed interface DirectorEffect {
   record ReadAddresses(Set<InetAddress> virtual, Set<InetAddress> expected) implements Immediate {}
 
   /**
+   * Reads which of these addresses have had clients' packets since the previous effect of this
+   * type. The watch of an address begins with the first effect that names it.
+   *
+   * @param absent the addresses that another director should serve, each with its interface, or
+   *     with an empty string for any interface
+   * @param own addresses that this director serves, on any interface
+   * @param directors the addresses of the other directors, whose frames do not count
+   */
+  record ReadArrivals(
+      Map<InetAddress, String> absent, Set<InetAddress> own, Set<InetAddress> directors)
+      implements Immediate {
+    /** Ends all watches. */
+    public static final ReadArrivals NONE = new ReadArrivals(Map.of(), Set.of(), Set.of());
+  }
+
+  /**
    * Keeps these VIPs on the loopback interface, hidden from ARP, because this host is also their
    * real server. They stay there when the daemon stops, because the other directors keep sending
    * packets here.
@@ -112,6 +129,12 @@ public sealed interface DirectorEffect {
 
   /** Starts the next regular run of these checks at once, regardless of {@code delay_loop}. */
   record ExpediteChecks(Set<CheckId> checks) implements DirectorEffect {}
+
+  /**
+   * Tests whether servers with direct routing accept their VIP. {@link DirectorInput.VipsProbed}
+   * follows.
+   */
+  record ProbeVips(List<VipProbe> probes) implements DirectorEffect {}
 
   /** Runs all checks that are down again at once. */
   record RetryChecks() implements DirectorEffect {}

@@ -8,6 +8,7 @@ import dev.sluice.api.problem.ProblemGroup;
 import dev.sluice.api.rollout.KnownRevisions;
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.Revision;
+import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.check.CheckResult;
 import dev.sluice.check.ProbeReport;
 import dev.sluice.config.ParsedServiceBlock;
@@ -285,6 +286,15 @@ public sealed interface DirectorInput {
   record Unusable(Map<VirtualServer.Key, Map<RealKey, Diagnosis>> servers)
       implements DirectorInput {}
 
+  /**
+   * The result of {@link DirectorEffect.ReadArrivals}.
+   *
+   * @param senders the addresses that have had packets, each with the source MAC address of one
+   * @param unknown the addresses that may have had packets, each with the reason for the doubt
+   */
+  record Arrivals(Map<InetAddress, String> senders, Map<InetAddress, String> unknown)
+      implements DirectorInput {}
+
   /** The result of {@link DirectorEffect.ReadAddresses}. */
   record LocalAddresses(HostAddresses addresses) implements DirectorInput {}
 
@@ -332,6 +342,9 @@ public sealed interface DirectorInput {
     /** The input while all checks run. */
     public static final ChecksNotRunning NONE = new ChecksNotRunning(Set.of(), Set.of());
   }
+
+  /** The results of {@link DirectorEffect.ProbeVips}, in the order of its probes. */
+  record VipsProbed(List<VipProbe.Result> results) implements DirectorInput {}
 
   /** An update from a check that {@link DirectorEffect.ProbeChecks} triggered. */
   record Probed(ProbeReport report) implements DirectorInput {}

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
@@ -21,7 +22,9 @@ import dev.sluice.director.testing.SamplePeers;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Activation;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.sync.ClientArrivalReport;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.SyncSnapshot.Absence;
@@ -162,7 +165,8 @@ class ColocatedRealServersTest {
             null,
             null,
             report,
-            null);
+            null,
+            ClientArrivalReport.NONE);
     var way = new Direction(Stage.IN_STEP, "", 0, Duration.ZERO);
     director.hear(SamplePeers.peer(peer, true, way, way, 0, 0, summary));
 
@@ -219,6 +223,89 @@ class ColocatedRealServersTest {
     director.check(false, TWO);
     director.check(true, TWO);
     assertThat(withClients()).containsExactlyInAnyOrder(ONE, TWO);
+  }
+
+  private static Peer connectedPeer() {
+    var way = new Direction(Stage.IN_STEP, "", 0, Duration.ZERO);
+    DirectorSummary summary = SamplePeers.summary("lb2", false, false, List.of());
+    return SamplePeers.peer(TWO.address(), true, way, way, 0, 0, summary);
+  }
+
+  private List<Exclusion> exclusions() {
+    return director.view().activeTable().services().getFirst().reals().stream()
+        .map(real -> real.exclusion())
+        .toList();
+  }
+
+  @Test
+  void aServerThatIsSilentForTheVipIsPausedUntilItAnswersUnlessItIsTheLast() {
+    configure(PAIR + service());
+    director.hear(connectedPeer());
+    director.check(true, ONE, TWO);
+    director.pass(1_000);
+
+    director.vipAnswer = VipProbe.Result.SILENT;
+    director.hear(absentPeer(STOPPED));
+    assertThat(exclusions()).containsExactly(Exclusion.NONE, Exclusion.PAUSED);
+
+    director.check(false, ONE);
+    assertThat(withClients()).containsExactly(TWO);
+    assertThat(exclusions()).doesNotContain(Exclusion.PAUSED);
+
+    director.check(true, ONE);
+    director.vipAnswer = VipProbe.Result.REFUSED;
+    director.pass(1_000);
+    assertThat(exclusions()).containsOnly(Exclusion.NONE);
+  }
+
+  @Test
+  void aServerThatHasFailedReturnsOnlyWithTheVipEvenIfTheLinkSeemsUp() {
+    configure(PAIR + service());
+    director.hear(connectedPeer());
+    director.check(true, ONE, TWO);
+    director.pass(1_000);
+
+    director.vipAnswer = VipProbe.Result.SILENT;
+    director.check(false, TWO);
+    director.check(true, TWO);
+    director.pass(5_000);
+    assertThat(exclusions()).containsExactly(Exclusion.NONE, Exclusion.PAUSED);
+
+    director.pass(6_000);
+    assertThat(exclusions()).as("a firewall drops the probes").containsOnly(Exclusion.NONE);
+  }
+
+  @Test
+  void aNewDaemonProbesTheServerOfAPeerThatItHasNeverSeen() {
+    director.vipAnswer = VipProbe.Result.SILENT;
+    director.peers = List.of(absentPeer(STOPPED));
+    configure(PAIR + service());
+    director.check(true, ONE, TWO);
+    assertThat(exclusions()).containsExactly(Exclusion.NONE, Exclusion.PAUSED);
+
+    director.hear(connectedPeer());
+    assertThat(exclusions()).containsOnly(Exclusion.NONE);
+  }
+
+  @Test
+  void silenceMeansNothingIfAFirewallDropsTheProbes() {
+    configure(PAIR + service());
+    director.hear(connectedPeer());
+    director.check(true, ONE, TWO);
+    director.vipAnswer = VipProbe.Result.SILENT;
+    director.pass(45_000);
+
+    director.hear(absentPeer(STOPPED));
+    director.pass(5_000);
+    assertThat(exclusions()).containsOnly(Exclusion.NONE);
+  }
+
+  @Test
+  void aUdpServiceIsNotProbed() {
+    configure(PAIR + service().replace("protocol TCP", "protocol UDP"));
+    director.hear(absentPeer(STOPPED));
+    director.pass(5_000);
+    assertThat(director.all(DirectorEffect.ProbeVips.class)).isEmpty();
   }
 
   private static Peer absentPeer(String reason) {

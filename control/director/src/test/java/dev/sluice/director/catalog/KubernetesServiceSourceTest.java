@@ -19,6 +19,7 @@ import dev.sluice.director.port.DirectorInput.Kubernetes.Origin;
 import dev.sluice.director.testing.Blocks;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.lvs.PlaneSpec;
+import dev.sluice.sync.ClientArrivalReport;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.SiteDrainCommands;
@@ -150,7 +151,8 @@ class KubernetesServiceSourceTest {
                 null,
                 null,
                 report,
-                null)));
+                null,
+                ClientArrivalReport.NONE)));
   }
 
   @Test

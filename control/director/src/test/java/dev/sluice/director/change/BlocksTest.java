@@ -29,6 +29,7 @@ import dev.sluice.director.testing.TestDirector;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable.Blocked;
 import dev.sluice.lvs.ServiceTable.Prefix;
+import dev.sluice.sync.ClientArrivalReport;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SharedChange.Aspect;
 import dev.sluice.sync.SharedChange.Item;
@@ -327,7 +328,8 @@ class BlocksTest {
                 null,
                 null,
                 null,
-                changes)));
+                changes,
+                ClientArrivalReport.NONE)));
   }
 
   @Test

@@ -31,6 +31,7 @@ import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.director.testing.TestPair;
 import dev.sluice.linux.Addresses;
+import dev.sluice.sync.ClientArrivalReport;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SharedChange.Aspect;
 import dev.sluice.sync.SharedChange.Item;
@@ -264,7 +265,8 @@ class SharedOverridesTest {
                 null,
                 null,
                 null,
-                sent)));
+                sent,
+                ClientArrivalReport.NONE)));
     assertThat(b.view().overrides().all()).isEmpty();
     assertThat(b.warnings(ProblemCode.CHANGE_REFUSED))
         .as("two of the six are of one server")

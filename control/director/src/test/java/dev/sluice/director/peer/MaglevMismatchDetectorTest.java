@@ -15,6 +15,7 @@ import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Real;
+import dev.sluice.sync.ClientArrivalReport;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.MaglevSummary;
 import dev.sluice.sync.SiteDrainCommands;
@@ -126,7 +127,8 @@ class MaglevMismatchDetectorTest {
             null,
             null,
             null,
-            null);
+            null,
+            ClientArrivalReport.NONE);
     return List.of(SamplePeers.peer(PEER, true, way, way, 0, 0, summary));
   }
 

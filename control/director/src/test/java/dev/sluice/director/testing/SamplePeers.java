@@ -1,5 +1,6 @@
 package dev.sluice.director.testing;
 
+import dev.sluice.sync.ClientArrivalReport;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SiteDrainCommands;
 import dev.sluice.sync.SyncSnapshot.Direction;
@@ -34,7 +35,8 @@ public final class SamplePeers {
         null,
         null,
         null,
-        null);
+        null,
+        ClientArrivalReport.NONE);
   }
 
   /** A peer that is not absent, has no port clashes, and whose clock agrees with the local one. */

@@ -5,6 +5,7 @@ import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.check.CheckOutcome;
 import dev.sluice.check.CheckPhase;
 import dev.sluice.check.CheckResult;
@@ -31,10 +32,12 @@ import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.sync.SyncSnapshot.Direction;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.vrrp.VrrpState;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -75,6 +78,12 @@ public final class TestDirector {
 
   /** Whether clients send packets. */
   public boolean traffic;
+
+  /** The addresses at which clients arrive, each with their sender. */
+  public Map<InetAddress, String> arrivals = Map.of();
+
+  /** What servers answer to probes of the VIP. */
+  public VipProbe.Result vipAnswer = VipProbe.Result.ACCEPTED;
 
   final TestVrrp vrrp = new TestVrrp();
   private final Director director;
@@ -159,6 +168,9 @@ public final class TestDirector {
       case DirectorEffect.Immediate question -> director.on(answer(question), now());
       case DirectorEffect.OpenPlane _ when opensPlane ->
           later.add(new DirectorInput.PlaneOpened(false));
+      case DirectorEffect.ProbeVips e ->
+          later.add(
+              new DirectorInput.VipsProbed(Collections.nCopies(e.probes().size(), vipAnswer)));
       case DirectorEffect.ConfigureVrrp e -> later.add(vrrp.configure(e));
       case DirectorEffect.MoveInstances e ->
           later.add(vrrp.move(e, last(DirectorEffect.SetVrrpHolds.class).holds(), now().instant()));
@@ -185,6 +197,7 @@ public final class TestDirector {
               e.services().stream().map(this::serverCounters).toList());
       case DirectorEffect.FindUnusable _ -> new DirectorInput.Unusable(Map.of());
       case DirectorEffect.ReadAddresses _ -> new DirectorInput.LocalAddresses(addresses);
+      case DirectorEffect.ReadArrivals _ -> new DirectorInput.Arrivals(arrivals, Map.of());
       case DirectorEffect.ConfigureSync _ -> new DirectorInput.Peers(peers, List.of());
       case DirectorEffect.AnnounceRoutes _ -> new DirectorInput.RoutesAnnounced(Map.of());
     };

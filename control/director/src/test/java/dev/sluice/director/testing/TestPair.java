@@ -6,6 +6,7 @@ import static dev.sluice.director.testing.Blocks.TWO;
 
 import dev.sluice.director.port.DirectorOptions;
 import dev.sluice.director.port.HandoverCommand;
+import dev.sluice.sync.ClientArrivalReport;
 import dev.sluice.sync.DirectorHealthReport;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot;
@@ -80,7 +81,8 @@ public final class TestPair {
         null,
         null,
         null,
-        null);
+        null,
+        ClientArrivalReport.NONE);
   }
 
   /** Whether {@link #a} is MASTER. */

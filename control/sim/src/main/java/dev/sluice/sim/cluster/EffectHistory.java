@@ -26,6 +26,8 @@ final class EffectHistory {
           DirectorEffect.ReadCounters _,
           DirectorEffect.ReadServerCounters _,
           DirectorEffect.ReadAddresses _,
+          DirectorEffect.ReadArrivals _,
+          DirectorEffect.ProbeVips _,
           DirectorEffect.FindUnusable _ ->
           true;
       case DirectorEffect _ -> effect.equals(last.put(effect.getClass(), effect));

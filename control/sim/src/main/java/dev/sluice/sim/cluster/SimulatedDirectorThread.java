@@ -6,6 +6,7 @@ import dev.sluice.api.override.PeerResult;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.check.CheckScheduler;
 import dev.sluice.director.Director;
 import dev.sluice.director.DirectorView;
@@ -15,6 +16,7 @@ import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.port.DirectorOptions;
 import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.sync.DrainedServerUsage;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -46,6 +48,7 @@ final class SimulatedDirectorThread {
   private final Map<Long, Consumer<HandoverCommand.Outcome>> pendingCommands = new HashMap<>();
   private final Map<Long, Consumer<ServiceChangesAnswer>> pendingChanges = new HashMap<>();
   private final EffectHistory effectHistory = new EffectHistory();
+  private DirectorEffect.ReadArrivals watched = DirectorEffect.ReadArrivals.NONE;
   private long lastCommandId;
   private boolean configured;
   private boolean usesKubernetes;
@@ -256,6 +259,36 @@ final class SimulatedDirectorThread {
     deliver(result);
   }
 
+  private DirectorInput readArrivals(DirectorEffect.ReadArrivals next) {
+    Map<InetAddress, String> senders = new HashMap<>();
+    host.arrivals.stream()
+        .filter(vip ->
+            watched.own().contains(vip)
+                || (watched.absent().containsKey(vip) && !next.own().contains(vip)))
+        .forEach(vip -> senders.put(vip, "of a gateway"));
+    host.arrivals.clear();
+    watched = next;
+    return new DirectorInput.Arrivals(senders, Map.of());
+  }
+
+  /** As in the daemon, the probes take a second if any server is silent. */
+  private void probeVips(List<VipProbe> probes) {
+    List<VipProbe.Result> results = probes.stream().map(this::probeVip).toList();
+    long millis = results.contains(VipProbe.Result.SILENT) ? 1_000 : 300;
+    host.cluster.scheduler.after(
+        millis * DiscreteEventScheduler.MILLI, () -> send(new DirectorInput.VipsProbed(results)));
+  }
+
+  private VipProbe.Result probeVip(VipProbe probe) {
+    InetAddress server = InetAddress.ofLiteral(probe.server());
+    boolean answers =
+        host.cluster.serverResponds(host, server)
+            && host.cluster.hosts().stream()
+                .filter(other -> other.spec().addresses().contains(server))
+                .allMatch(other -> other.accepts(InetAddress.ofLiteral(probe.vip())));
+    return answers ? VipProbe.Result.ACCEPTED : VipProbe.Result.SILENT;
+  }
+
   private void carryOut(DirectorEffect effect) {
     switch (effect) {
       case DirectorEffect.OpenPlane _ -> plane.open();
@@ -272,6 +305,8 @@ final class SimulatedDirectorThread {
       case DirectorEffect.FindUnusable _ -> deliverResult(new DirectorInput.Unusable(Map.of()));
       case DirectorEffect.ReadAddresses _ ->
           deliverResult(new DirectorInput.LocalAddresses(host.kernel.addresses()));
+      case DirectorEffect.ReadArrivals e -> deliverResult(readArrivals(e));
+      case DirectorEffect.ProbeVips e -> probeVips(e.probes());
       case DirectorEffect.RunChecks e -> daemon.checks.apply(e.targets());
       case DirectorEffect.ProbeChecks e ->
           daemon.checks.forEachCheck(e.checks(), CheckScheduler::probe);

@@ -20,9 +20,11 @@ import dev.sluice.vrrp.machine.VrrpMachineEvent;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +65,9 @@ public final class SimulatedHost {
   private boolean ipForwarding = true;
   private @Nullable SimulatedDaemon daemon;
 
+  /** The addresses for which clients' packets have arrived since the daemon last looked. */
+  final Set<InetAddress> arrivals = new HashSet<>();
+
   boolean syncIsSlow;
   boolean refusesSyncedConnections;
   boolean mayHandOver = true;
@@ -79,6 +84,11 @@ public final class SimulatedHost {
 
   // --- actions and faults
   // -------------------------------------------------------------------------
+
+  /** Records that a client's packet for this address has reached the host. */
+  public void onClientPacket(InetAddress address) {
+    arrivals.add(address);
+  }
 
   /** Powers the host on, without starting a daemon. */
   public void powerOn() {

@@ -57,6 +57,12 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
    */
   public static final int INCOMING = 1;
 
+  /**
+   * The value of {@code detail} for a {@link Kind#ISOLATION} behind an uplink that several
+   * directors share, as on one hypervisor. These directors still reach each other.
+   */
+  public static final int SHARED_UPLINK = 1;
+
   /** How long before the kill of an {@link #UPGRADE} the handover command is sent. */
   public static final long HANDOVER_NANOS = 10 * SimulationTime.SECOND;
 
@@ -172,6 +178,10 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
     API_LOST("D loses the API server", "D reaches the API server"),
     BLOCK_REMOVED(
         "a reload takes the block kubernetes from D", "a reload gives D the block kubernetes"),
+    FLOATING_BLOCK_REMOVED(
+        "a reload takes the block floating_address from D",
+        "a reload gives D the block floating_address"),
+    ROUTE_CHANGED("a reload changes the route of D", "a reload gives D its old route"),
     SYNC_SLOW("D takes seconds to enter its peers' connections", "D enters connections at once"),
     NO_ROOM("D has no room for its peers' connections", "D has room for its peers' connections"),
     CHECKS_HANG("the check thread of D hangs", "the check thread of D goes on"),

@@ -53,7 +53,9 @@ public final class ScenarioConfigGenerator {
       boolean added,
       boolean raised,
       boolean shares,
-      boolean cluster) {}
+      boolean cluster,
+      boolean floats,
+      boolean routes) {}
 
   /** Returns the hosts as they are at the beginning of a scenario. */
   public List<HostSpec> hosts(FaultScenario scenario) {
@@ -97,7 +99,10 @@ public final class ScenarioConfigGenerator {
             scenario.layout().has(Option.SHARE_CHANGES)
                 && !scenario.any(now, now, fault -> fault.is(Fault.Kind.SHARING_OFF, director)),
             scenario.layout().has(Option.KUBERNETES)
-                && !scenario.any(now, now, fault -> fault.is(Fault.Kind.BLOCK_REMOVED, director)));
+                && !scenario.any(now, now, fault -> fault.is(Fault.Kind.BLOCK_REMOVED, director)),
+            scenario.layout().has(Option.FLOATING_ADDRESS)
+                && !scenario.any(now, now, f -> f.is(Fault.Kind.FLOATING_BLOCK_REMOVED, director)),
+            scenario.any(now, now, fault -> fault.is(Fault.Kind.ROUTE_CHANGED, director)));
     if (parsed.size() > MAX_CACHED) {
       parsed.clear();
     }
@@ -148,7 +153,7 @@ public final class ScenarioConfigGenerator {
       String announced = block("virtual_ipaddress", Addresses.text(addresses.getFirst()));
       text.append(block("announce", announced, "routing_daemon bird", "hold_up 1"));
     }
-    if (layout.has(Option.FLOATING_ADDRESS)) {
+    if (file.floats) {
       text.append(floating(file));
     }
     if (file.cluster) {
@@ -265,6 +270,7 @@ public final class ScenarioConfigGenerator {
         layout.has(Option.FAST_FAILOVER) ? "fast_failover on" : "",
         layout.has(Option.VIRTUAL_MAC) ? "use_vmac" : "",
         layout.has(Option.UNICAST) ? block("unicast_peer", peers(file, "")) : "",
+        file.routes ? block("virtual_routes", "blackhole 198.51.100.0/24") : "",
         block("track_interface", TRACKED),
         block(
             "virtual_ipaddress",

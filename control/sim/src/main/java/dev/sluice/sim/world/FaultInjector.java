@@ -120,6 +120,8 @@ final class FaultInjector {
           SERVICE_ADDED,
           PRIORITY_RAISED,
           SHARING_OFF,
+          FLOATING_BLOCK_REMOVED,
+          ROUTE_CHANGED,
           BLOCK_REMOVED -> {
         ConfigurationWithPlan next = files.of(scenario, host.index(), world.now());
         if (fault.isDiscovered(scenario.layout())) {

@@ -151,6 +151,7 @@ public abstract sealed class SimulatedClients implements SimulationWatcher
           connection.server);
       return;
     }
+    via.onClientPacket(connection.address());
     TcpSegmentKind segment =
         connection.server == null
             ? TcpSegmentKind.SYN

@@ -64,11 +64,23 @@ public final class SimulatedNetwork implements NetworkReachability {
   @Override
   public boolean deliversSync(SimulatedHost from, SimulatedHost to) {
     for (Fault fault : active) {
-      if (fault.dropsSync(from.index(), to.index())) {
+      if (fault.dropsSync(from.index(), to.index()) && !shareUplink(fault, from, to)) {
         return false;
       }
     }
     return true;
+  }
+
+  /** Returns whether the fault blocks an uplink behind which both directors are. */
+  private boolean shareUplink(Fault fault, SimulatedHost one, SimulatedHost other) {
+    return fault.kind() == Fault.Kind.ISOLATION
+        && fault.detail() == Fault.SHARED_UPLINK
+        && Stream.of(one, other)
+            .allMatch(host ->
+                active.stream()
+                    .anyMatch(f ->
+                        f.is(Fault.Kind.ISOLATION, host.index())
+                            && f.detail() == Fault.SHARED_UPLINK));
   }
 
   @Override
@@ -79,7 +91,7 @@ public final class SimulatedNetwork implements NetworkReachability {
   @Override
   public boolean deliversAdverts(SimulatedHost from, SimulatedHost to, String link) {
     for (Fault fault : active) {
-      if (fault.dropsAdverts(from.index(), to.index())) {
+      if (fault.dropsAdverts(from.index(), to.index()) && !shareUplink(fault, from, to)) {
         return false;
       }
     }

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class DirectorSummaryReader {
   final ServerUsageFrames serverUsage = new ServerUsageFrames();
   final DrainStatusFrames drainStatus = new DrainStatusFrames();
+  final ClientArrivalFrames arrivals = new ClientArrivalFrames();
   private final Set<InetAddress> announced = new HashSet<>();
   private final List<DirectorSummary.MaglevSummary> tables = new ArrayList<>();
   private final Map<String, SiteDrainCommands.Command> siteCommands = new HashMap<>();
@@ -228,6 +229,7 @@ final class DirectorSummaryReader {
                 serverUsage.build(),
                 drainStatus.result(),
                 report.build(),
-                changes));
+                changes,
+                arrivals.result()));
   }
 }

@@ -202,6 +202,10 @@ public final class FrameReader {
         pendingSummary().drainStatus.read(type, body);
         yield null;
       }
+      case ClientArrivalFrames.SERVED, ClientArrivalFrames.MISDIRECTED -> {
+        pendingSummary().arrivals.read(type, body);
+        yield null;
+      }
       case FrameFormat.ROUTER -> {
         if (!summary.hasStarted()) {
           throw new ProtocolException("it reported a VRRP instance out of sequence");

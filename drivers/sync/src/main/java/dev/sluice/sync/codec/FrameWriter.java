@@ -141,6 +141,7 @@ public final class FrameWriter {
     }
     ServerUsageFrames.write(director.serverUsage(), this);
     DrainStatusFrames.write(director.drainStatus(), this);
+    ClientArrivalFrames.write(director.arrivals(), this);
     if (director.health() != null) {
       HealthReportWriter.write(director.health(), this);
     }

@@ -3,6 +3,7 @@ package dev.sluice.sync.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.ParsedServiceBlock;
+import dev.sluice.sync.ClientArrivalReport;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SharedChange;
 import dev.sluice.sync.SharedChange.Aspect;
@@ -53,7 +54,8 @@ class ChangeFramesTest {
                 null,
                 null,
                 null,
-                changes)));
+                changes,
+                ClientArrivalReport.NONE)));
     writer.write(sent.getLast());
     writer.flush();
     return bytes.size() - before;

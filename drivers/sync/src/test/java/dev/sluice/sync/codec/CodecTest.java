@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.sync.ClientArrivalReport;
 import dev.sluice.sync.ConnectionAttemptCounts;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
@@ -242,7 +243,33 @@ class CodecTest {
                 null,
                 status,
                 null,
-                null)));
+                null,
+                ClientArrivalReport.NONE)));
+  }
+
+  @Test
+  void servedAndMisdirectedClientsRoundTrip() throws IOException {
+    var stray = new ClientArrivalReport.Misdirected(address("192.0.2.10"), "ab", true);
+    same(
+        "00000001 54" + "00000009 55 01 04 c000020a 6162" + "00000005 0b 00 0000 61",
+        new SyncMessage.Summary(
+            new DirectorSummary(
+                "a",
+                false,
+                false,
+                DirectorSummary.SyncDaemon.UNKNOWN,
+                List.of(),
+                Set.of(),
+                null,
+                null,
+                SiteDrainCommands.NONE,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                new ClientArrivalReport(true, List.of(stray)))));
   }
 
   @Test
@@ -318,7 +345,8 @@ class CodecTest {
                 null,
                 null,
                 null,
-                null)));
+                null,
+                ClientArrivalReport.NONE)));
     // What is announced, and the tables, come first, in frames that earlier releases pass over.
     same(
         "00000005 0d c0000264"
@@ -340,7 +368,8 @@ class CodecTest {
                 null,
                 null,
                 null,
-                null)));
+                null,
+                ClientArrivalReport.NONE)));
     // So do the site, and the orders about sites.
     same(
         "00000002 0f 6e" + "0000000b 10 0000000000000007 01 73" + "00000005 0b 00 0000 61",
@@ -360,7 +389,8 @@ class CodecTest {
                 null,
                 null,
                 null,
-                null)));
+                null,
+                ClientArrivalReport.NONE)));
   }
 
   private static InetAddress address(String text) {

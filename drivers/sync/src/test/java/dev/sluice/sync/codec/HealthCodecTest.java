@@ -6,6 +6,7 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.sync.ClientArrivalReport;
 import dev.sluice.sync.DirectorHealthReport;
 import dev.sluice.sync.DirectorHealthReport.Server;
 import dev.sluice.sync.DirectorHealthReport.Service;
@@ -48,7 +49,8 @@ class HealthCodecTest {
             null,
             null,
             null,
-            null));
+            null,
+            ClientArrivalReport.NONE));
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.sluice.sync.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.sync.ClientArrivalReport;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.ServiceDigests;
@@ -69,7 +70,8 @@ class ReportCodecTest {
             null,
             null,
             report,
-            null));
+            null,
+            ClientArrivalReport.NONE));
   }
 
   private static List<SyncMessage> read(byte[] bytes) throws IOException {

@@ -11,6 +11,7 @@ import dev.sluice.lvs.connection.SyncedConnection.LocalPort;
 import dev.sluice.lvs.connection.SyncedConnection.Server;
 import dev.sluice.lvs.connection.SyncedConnection.SipCall;
 import dev.sluice.lvs.connection.SyncedConnection.TcpOffsets;
+import dev.sluice.sync.ClientArrivalReport;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.ServiceDigests;
@@ -162,7 +163,8 @@ final class Samples {
         null,
         null,
         null,
-        null);
+        null,
+        ClientArrivalReport.NONE);
   }
 
   /** A report without problem codes, Kubernetes state, file digests or revision. */

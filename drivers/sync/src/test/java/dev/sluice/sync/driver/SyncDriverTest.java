@@ -9,6 +9,7 @@ import dev.sluice.lvs.connection.PlaneSyncSettings;
 import dev.sluice.lvs.connection.PlaneSyncSettings.CookieKey;
 import dev.sluice.lvs.connection.SipHashKey;
 import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.sync.ClientArrivalReport;
 import dev.sluice.sync.ConnectionTableAccess;
 import dev.sluice.sync.DesiredSyncConfig;
 import dev.sluice.sync.DirectorHealthReport;
@@ -143,7 +144,8 @@ class SyncDriverTest {
               null,
               null,
               null,
-              null);
+              null,
+              ClientArrivalReport.NONE);
       two.driver.publishSummary(summary);
       until("the summary", () -> summary.equals(one.peer().summary()));
     }
@@ -225,7 +227,8 @@ class SyncDriverTest {
         null,
         null,
         null,
-        null);
+        null,
+        ClientArrivalReport.NONE);
   }
 
   @Test

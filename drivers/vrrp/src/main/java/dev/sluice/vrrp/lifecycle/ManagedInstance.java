@@ -33,6 +33,10 @@ public abstract class ManagedInstance {
 
   @Nullable InetAddress sourceAddress;
   boolean hasSeenPeer;
+
+  /** Whether connection sync has shown a peer with this instance. A backup sends no adverts. */
+  boolean backedUp;
+
   @Nullable Instant standbyRequestedAt;
 
   /** Whether adverts arrive only as their copies over UDP, as of the last advert. */
@@ -132,7 +136,7 @@ public abstract class ManagedInstance {
    * take them over.
    */
   public final long leaseSeconds() {
-    return hasSeenPeer ? config().held().vipLeaseSeconds() : 0;
+    return hasSeenPeer || backedUp ? config().held().vipLeaseSeconds() : 0;
   }
 
   /** Returns whether the other instance is this one, or a member of the same sync group. */

@@ -51,6 +51,10 @@ final class TrackerStateForwarder<I extends ManagedInstance> {
 
   private void applyHolds(I instance) {
     dispatcher.retention.update(instance);
+    if (!instance.backedUp && holds.backedUp().contains(instance.name())) {
+      instance.backedUp = true;
+      dispatcher.objects.onLeaseChanged(instance);
+    }
     dispatch(
         instance,
         TakeoverHoldTranslator.eventsFor(

@@ -1,7 +1,6 @@
 package dev.sluice.vrrp.machine;
 
 import dev.sluice.linux.Addresses;
-import dev.sluice.vrrp.Seniority;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.codec.RouterAddressOrder;
 import dev.sluice.vrrp.machine.VrrpPhase.GarpTimers;
@@ -324,9 +323,8 @@ final class MasterRules {
       return false;
     }
     return senderWins(state, advert, priority)
-        ? state.holds().seniority() == Seniority.ESTABLISHED
-            && isEstablishedMaster(state, master, now)
-        : state.holds().seniority() == Seniority.NEWCOMER && !justTookOver(master, now);
+        ? state.holds().seniority().insists() && isEstablishedMaster(state, master, now)
+        : state.holds().seniority().defers() && !justTookOver(master, now);
   }
 
   /**
@@ -349,14 +347,15 @@ final class MasterRules {
       List<VrrpAction> out) {
     int priority = state.priority().value();
     long interval = Math.max(settings.advertIntervalNanos(), advert.intervalNanos());
-    boolean newcomer = state.holds().seniority() == Seniority.NEWCOMER;
+    boolean newcomer = !senderWins(state, advert, priority);
     String sender = Addresses.text(advert.source());
     OtherMaster otherMaster =
         trackOtherMaster(master, advert.source(), now, out).withLosingAdvert();
     if (now - otherMaster.firstAdvertNanos() >= (newcomer ? interval / 2 : interval * 5 / 2)) {
       String cause =
           newcomer
-              ? sender + " has our priority, and was master before this director heard any peer"
+              ? sender
+                  + " has our priority and stays master, and this director has served no client"
               : TransitionCauses.preemptedBy(advert, priority);
       return yieldToSender(state, advert, false, cause, now, out);
     }
@@ -367,8 +366,8 @@ final class MasterRules {
               sender
                   + " is also MASTER, with the same priority: "
                   + (newcomer
-                      ? "this director has heard no peer before, and yields if that master stays"
-                      : "this director stays if that master has heard no peer since its start")));
+                      ? "this director has served no client, and yields if that master stays"
+                      : "this director stays if that master has served no client")));
       out.add(new VrrpAction.CancelGarp());
       long refreshAt = master.garpTimers().refreshAtNanos();
       next =
@@ -438,12 +437,11 @@ final class MasterRules {
    */
   private OtherMaster trackOtherMaster(
       VrrpPhase.Master master, InetAddress source, long now, List<VrrpAction> out) {
-    OtherMaster otherMaster = master.otherMaster();
-    if (otherMaster == null
-        || !otherMaster.address().equals(source)
-        || now - otherMaster.lastAdvertNanos() > masterDownNanos(1)) {
+    OtherMaster last = master.otherMaster();
+    if (last == null) {
       return new OtherMaster(source, now);
     }
+    OtherMaster otherMaster = last.turnTo(source, now, masterDownNanos(1));
     long millis = (now - otherMaster.lastAdvertNanos()) / 1_000_000;
     if (millis > 0) {
       out.add(new VrrpAction.Count(VrrpCounter.DUAL_MASTER_MILLIS, millis));

@@ -2,6 +2,8 @@ package dev.sluice.vrrp.machine;
 
 import dev.sluice.vrrp.VrrpState;
 import java.net.InetAddress;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -524,6 +526,7 @@ public sealed interface VrrpPhase {
    * @param repairAtNanos when gratuitous ARP is sent again, to repair the ARP caches that the other
    *     master may have changed
    * @param secondRepair whether that burst is the second and last one
+   * @param further the conflicts with other routers that are master at the same time
    */
   record OtherMaster(
       InetAddress address,
@@ -531,14 +534,46 @@ public sealed interface VrrpPhase {
       long lastAdvertNanos,
       int losingAdverts,
       long repairAtNanos,
-      boolean secondRepair) {
+      boolean secondRepair,
+      List<OtherMaster> further) {
+    /** Bounds the work for each advert, however many source addresses a sender uses. */
+    private static final int MAX_OTHER_MASTERS = 16;
+
     OtherMaster(InetAddress address, long nowNanos) {
-      this(address, nowNanos, nowNanos, 0, VrrpTimers.NONE, false);
+      this(address, nowNanos, nowNanos, 0, VrrpTimers.NONE, false, List.of());
+    }
+
+    /**
+     * Returns the conflict with the sender of an advert, which is new unless that sender was heard
+     * within the timeout. The conflicts with other senders go on meanwhile.
+     */
+    OtherMaster turnTo(InetAddress sender, long nowNanos, long timeoutNanos) {
+      List<OtherMaster> live =
+          Stream.concat(Stream.of(withFurther(List.of())), further.stream())
+              .filter(other -> nowNanos - other.lastAdvertNanos <= timeoutNanos)
+              .limit(MAX_OTHER_MASTERS)
+              .toList();
+      return live.stream()
+          .filter(other -> other.address.equals(sender))
+          .findFirst()
+          .orElseGet(() -> new OtherMaster(sender, nowNanos))
+          .withFurther(live.stream().filter(other -> !other.address.equals(sender)).toList());
+    }
+
+    private OtherMaster withFurther(List<OtherMaster> others) {
+      return new OtherMaster(
+          address,
+          firstAdvertNanos,
+          lastAdvertNanos,
+          losingAdverts,
+          repairAtNanos,
+          secondRepair,
+          others);
     }
 
     OtherMaster withLastAdvertAt(long nanos) {
       return new OtherMaster(
-          address, firstAdvertNanos, nanos, losingAdverts, repairAtNanos, secondRepair);
+          address, firstAdvertNanos, nanos, losingAdverts, repairAtNanos, secondRepair, further);
     }
 
     OtherMaster withLosingAdvert() {
@@ -548,12 +583,13 @@ public sealed interface VrrpPhase {
           lastAdvertNanos,
           losingAdverts + 1,
           repairAtNanos,
-          secondRepair);
+          secondRepair,
+          further);
     }
 
     OtherMaster withRepairAt(long nanos, boolean second) {
       return new OtherMaster(
-          address, firstAdvertNanos, lastAdvertNanos, losingAdverts, nanos, second);
+          address, firstAdvertNanos, lastAdvertNanos, losingAdverts, nanos, second, further);
     }
   }
 

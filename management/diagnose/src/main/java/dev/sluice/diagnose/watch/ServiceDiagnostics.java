@@ -15,7 +15,6 @@ import dev.sluice.director.DirectorView;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.plan.ServiceNameLookup;
 import dev.sluice.director.port.DirectorInput;
-import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.thread.BackgroundPoll;
 import dev.sluice.lvs.DataPlane;
@@ -180,8 +179,7 @@ public final class ServiceDiagnostics {
       Set<String> owners = view.instancesOf(taken.vip());
       if (taken.server() || owners.isEmpty()) {
         others.add(taken.server() && isDirector(taken.host()) ? taken.byDirector() : taken);
-      } else if (view.floating().stream()
-          .noneMatch(one -> one.address().equals(Addresses.text(taken.vip())))) {
+      } else if (!view.isFloating(taken.vip())) {
         // Floating addresses are skipped, because a former master keeps them. Two masters of such
         // an address show at the provider.
         owners.forEach(owner -> ofInstances.putIfAbsent(owner, taken));

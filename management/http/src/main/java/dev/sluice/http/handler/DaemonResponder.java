@@ -9,6 +9,9 @@ import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.event.EventList;
 import dev.sluice.api.event.EventQuestion;
 import dev.sluice.api.ipvs.IpvsTable;
+import dev.sluice.api.maintenance.DirectorAnswer;
+import dev.sluice.api.maintenance.DirectorOrder;
+import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.api.override.ServiceChangesAnswer;
@@ -65,6 +68,15 @@ record DaemonResponder(DaemonApi daemon) {
    */
   @Nullable HttpError execute(Request command, HttpResponseWriter response) throws IOException {
     Answer result = send(command);
+    if (command instanceof Request.Director(DirectorOrder order)
+        && order.awaitsClients()
+        && result.value() instanceof DirectorAnswer moved
+        && moved.result() == MoveResult.DONE) {
+      result = send(new Request.Wait(ServerWait.forDirector(ServerWait.DIRECTOR_WAIT_SECONDS)));
+      if (result.value() instanceof ServerWaitAnswer clients) {
+        result = Answer.of(moved.after("director", clients));
+      }
+    }
     if (result.value() instanceof ChangeAnswer change && change.refusal() != null) {
       boolean stale = change instanceof ServiceChangesAnswer changes && changes.conflict();
       return stale

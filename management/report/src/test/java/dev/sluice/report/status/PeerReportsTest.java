@@ -30,6 +30,7 @@ import dev.sluice.director.testing.TestPair;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.connection.SyncedConnection.Server;
+import dev.sluice.sync.ClientArrivalReport;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.PeerReport;
 import dev.sluice.sync.SiteDrainCommands;
@@ -245,7 +246,8 @@ class PeerReportsTest {
                 null,
                 null,
                 report,
-                null)));
+                null,
+                ClientArrivalReport.NONE)));
   }
 
   @Test

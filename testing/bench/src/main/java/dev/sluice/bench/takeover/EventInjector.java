@@ -9,7 +9,6 @@ import dev.sluice.lab.LabDirector;
 import dev.sluice.lab.LenientJson;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -146,7 +145,6 @@ final class EventInjector {
 
   private void restore(LabDirector director, int subject) {
     if (absence == Action.POWER_CUT || absence == Action.COLD_START) {
-      awaitServerDown(director.equals(pair.master) ? pair.backup : pair.master, subject);
       // A stop leaves the VIPs of a director's own server on its loopback, but a boot does not.
       for (Family family : network.families) {
         String vips = family.withLength(family.front + 0);
@@ -161,24 +159,6 @@ final class EventInjector {
       awaitPreemption();
     }
     awaitReady();
-  }
-
-  /**
-   * Lets a boot take as long as the health checks need to fail. A quicker boot is unprotected, see
-   * docs/reference/cluster.md#directors-that-are-also-real-servers.
-   */
-  private void awaitServerDown(LabDirector survivor, int number) {
-    Set<String> addresses = servers.addressesOnDirector(number);
-    await(
-        "the server of lb" + number + " to be down",
-        () -> {
-          BenchRun.sleep(POLL_INTERVAL);
-          return survivor.query("status").get("services").items().stream()
-              .filter(service -> servers.isTcp(service.get("name").text()))
-              .flatMap(service -> service.get("reals").items().stream())
-              .filter(real -> addresses.contains(real.get("address").text()))
-              .allMatch(real -> real.get("state").text().equals("down"));
-        });
   }
 
   /** Watches lb2, as a killed daemon leaves its addresses on lb1. */

@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -71,19 +70,6 @@ final class ServerFarm {
 
   private List<Service> servicesOf(int id) {
     return services.stream().filter(each -> each.isOnDirectors() == isOnDirector(id)).toList();
-  }
-
-  /** Returns the addresses under which the first or second director is a server. */
-  Set<String> addressesOnDirector(int number) {
-    return servicesOf(idOf(number, true)).stream()
-        .map(service -> service.server(number))
-        .collect(Collectors.toSet());
-  }
-
-  /** Returns whether the service of this name uses TCP. The check of a silent UDP server passes. */
-  boolean isTcp(String serviceName) {
-    return services.stream()
-        .anyMatch(service -> service.name().equals(serviceName) && !service.isUdp());
   }
 
   private static List<String> vips(List<Service> services, Family family) {

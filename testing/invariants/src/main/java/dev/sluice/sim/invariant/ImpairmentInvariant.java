@@ -8,6 +8,8 @@ import dev.sluice.sim.scenario.Fault.Kind;
 import dev.sluice.sim.scenario.SimulationTime;
 import dev.sluice.sim.world.SimulatedWorld;
 import dev.sluice.sim.world.SimulationWatcher;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.DirectorSummary.Impairment;
 import java.util.function.Predicate;
 
 /**
@@ -24,6 +26,7 @@ final class ImpairmentInvariant extends AbstractChecker implements SimulationWat
   private final RunCoverage coverage;
   private final MasterHistory masters;
   private final DeliveryInvariant delivery;
+  private final boolean[] remembersRoute;
   private long stepDowns;
 
   ImpairmentInvariant(SimulatedWorld world, DeliveryInvariant delivery, RunCoverage coverage) {
@@ -31,6 +34,7 @@ final class ImpairmentInvariant extends AbstractChecker implements SimulationWat
     this.delivery = delivery;
     this.coverage = coverage;
     this.masters = new MasterHistory(world);
+    this.remembersRoute = new boolean[world.hosts().size()];
     world.watch(masters);
   }
 
@@ -42,11 +46,16 @@ final class ImpairmentInvariant extends AbstractChecker implements SimulationWat
     return layout.usesVrrp()
         && scenario.faults().stream().anyMatch(ImpairmentInvariant::isImpairment)
         && scenario.faults().stream()
-            .allMatch(f -> isImpairment(f) || f.kind() == Kind.SERVER_DIES);
+            .allMatch(f ->
+                isImpairment(f) || f.kind() == Kind.SERVER_DIES || f.kind() == Kind.ROUTE_CHANGED);
   }
 
   @Override
   public void effect(SimulatedHost host, DirectorEffect effect) {
+    if (effect instanceof DirectorEffect.PublishSummary(DirectorSummary summary)) {
+      remembersRoute[host.index()] =
+          summary.routers().stream().anyMatch(r -> r.impairment() == Impairment.MISSING_OBJECT);
+    }
     if (!(effect instanceof DirectorEffect.MoveInstances move)
         || move.move() != DirectorEffect.MoveInstances.Move.STEP_DOWN
         || !applies()
@@ -90,6 +99,11 @@ final class ImpairmentInvariant extends AbstractChecker implements SimulationWat
     long now = world.now();
     long limit = staleNanos() + 7 * SimulationTime.SECOND + HANDOVER_NANOS;
     for (SimulatedHost host : world.hosts()) {
+      if (remembersRoute[host.index()]
+          && lasts(3 * SimulationTime.SECOND, f -> f.is(Kind.ROUTE_CHANGED, host.index()))) {
+        throw new Violation(
+            Invariant.IMPAIRMENT, host + " remembers the failure of a route that has changed");
+      }
       boolean impaired =
           lasts(limit, f -> f.is(Kind.CHECKS_HANG, host.index()))
               || lasts(

@@ -30,14 +30,15 @@ public enum Invariant {
   DRIFT("a director reports drift if its services differ from a peer's for long, and only then"),
   QUORUM("track_quorum moves an address only from a director that sees less, and not back to it"),
   IMPAIRMENT(
-      "a master with a fault that it cannot repair steps down for a healthy peer, and only for such a peer"),
+      "a master with a fault that it cannot repair steps down for a healthy peer, and only for such a peer, and forgets it when the configuration changes"),
   DRAINS("a wait for a server ends when it has no connection left, or is up, and only then"),
   SITES("a drained site's servers are borrowed last, and a wait ends when its clients have left"),
   KUBERNETES("one director allocates addresses, and none preempts without the master's Services"),
   REVISION("a director that has missed a rollout takes no clients from one that has it"),
   SENIORITY(
-      "a director that boots behind a slow switch port takes no address from a master with its priority"),
+      "directors that boot behind slow switch ports take no address from a master with their priority"),
   RESTART("the backups wait for a planned restart, but never until the master's lease has ended"),
+  LEASE("the VIPs of a dead daemon expire if it had a connected peer"),
   DERIVED_STATE("state that is kept up to date equals state that is computed anew"),
   ASSERTIONS("no assertion in a director's own code fails"),
   NO_CRASH("no director throws an exception, or spins"),

@@ -27,7 +27,13 @@ public final class MachineInvariant extends AbstractChecker implements Simulatio
   /** The time in which the first master is elected. */
   private static final long START_NANOS = 10 * SimulationTime.SECOND;
 
+  /** The time in which a director probes the server of a peer that has disconnected. */
+  private static final long PROBE_NANOS = 4 * SimulationTime.SECOND;
+
   private final RunCoverage coverage;
+
+  /** When each director was last connected to its peer. */
+  private final long[] connectedAt = new long[2];
 
   /** The machine whose {@code drain machine} has succeeded, and has not been undone. */
   private @Nullable SimulatedHost drained;
@@ -107,12 +113,8 @@ public final class MachineInvariant extends AbstractChecker implements Simulatio
       return;
     }
     SimulatedHost machine = world.hosts().get(layout.servers().indexOf(server.address()));
-    // After a boot, the VIP is missing until the daemon has started.
-    boolean booting =
-        scenario.any(
-            world.now() - windows.start, world.now(), f -> f.is(Kind.POWER_CUT, machine.index()));
     require(
-        booting || machine.accepts(connection.address()),
+        machine.accepts(connection.address()) || mayMissBoot(by, machine, connection),
         "the server on " + machine + " drops " + connection + ", because it lacks the VIP");
     require(
         machine != drained
@@ -120,6 +122,28 @@ public final class MachineInvariant extends AbstractChecker implements Simulatio
             || !hasOtherMachine()
             || hadFailure(),
         "the drained machine " + machine + " gets " + connection);
+  }
+
+  /**
+   * After a boot, the VIP is missing until the daemon has started. A director must keep new clients
+   * away from that machine once it has lost its link to it, and has had time for a probe.
+   */
+  private boolean mayMissBoot(
+      SimulatedHost director, SimulatedHost machine, SimulatedClientConnection connection) {
+    long lost = connectedAt[director.index()];
+    boolean noticed =
+        world.now() - lost > PROBE_NANOS
+            && !scenario.any(lost, lost + PROBE_NANOS, f -> f.is(Kind.KILL, director.index()));
+    return scenario.any(0, world.now(), f -> f.is(Kind.POWER_CUT, machine.index()))
+        && (!machine.runs() || hadFailure())
+        && (!noticed || connection.openedAt() < world.now() || director == drained);
+  }
+
+  @Override
+  public void settled(SimulatedHost host) {
+    if (host.peers().stream().anyMatch(peer -> peer.summary() != null)) {
+      connectedAt[host.index()] = world.now();
+    }
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.sluice.sim.invariant;
 
+import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.sim.cluster.SimulatedHost;
 import dev.sluice.sim.scenario.ClusterLayout.Option;
 import dev.sluice.sim.scenario.Fault;
@@ -9,12 +10,15 @@ import dev.sluice.sim.world.SimulatedWorld;
 import dev.sluice.sim.world.SimulationWatcher;
 import dev.sluice.vrrp.machine.VrrpAction;
 import java.net.InetAddress;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks {@link Invariant#SENIORITY} and {@link Invariant#RESTART}. Each applies to scenarios that
- * have no other fault, because other faults give a master other reasons to stay or to go.
+ * Checks {@link Invariant#SENIORITY}, {@link Invariant#RESTART} and {@link Invariant#LEASE}. Each
+ * applies to scenarios that have no other fault, because other faults give a master other reasons
+ * to stay or to go.
  */
 final class RestartInvariant extends AbstractChecker implements SimulationWatcher {
   /** How long the backups wait for the new daemon with VRRP version 3, as the manual promises. */
@@ -25,11 +29,11 @@ final class RestartInvariant extends AbstractChecker implements SimulationWatche
 
   private final RunCoverage coverage;
 
-  /** The director that has booted behind a slow port, once that port forwards. */
-  private @Nullable SimulatedHost newcomer;
-
+  /** The only director that has not booted, once a slow port of the others forwards. */
   private @Nullable SimulatedHost established;
-  private boolean newcomerKnowsMaster;
+
+  /** The newcomers that have heard the established master. */
+  private final Set<SimulatedHost> informed = new HashSet<>();
 
   /** The master that restarts, and the time until which no other director may take over. */
   private @Nullable SimulatedHost restarting;
@@ -46,27 +50,52 @@ final class RestartInvariant extends AbstractChecker implements SimulationWatche
     SimulatedHost host = world.hosts().get(fault.director());
     if (begins && fault.isPlannedRestart() && scenario.faults().size() == 1) {
       onPlannedRestart(host, fault);
-    } else if (!begins && isSlowPort(fault)) {
-      List<SimulatedHost> masters =
-          world.hosts().stream().filter(h -> h != host && isMaster(h)).toList();
-      if (masters.size() == 1) {
+    } else if (!begins && fault.kind() == Kind.ISOLATION && hasOnlySlowPorts()) {
+      List<SimulatedHost> survivors =
+          world.hosts().stream()
+              .filter(h -> scenario.faults().stream().noneMatch(f -> f.director() == h.index()))
+              .toList();
+      if (survivors.size() == 1 && isMaster(survivors.getFirst())) {
         coverage.recordApplied(Invariant.SENIORITY);
-        newcomer = host;
-        established = masters.getFirst();
+        established = survivors.getFirst();
       }
+    }
+    if (begins && fault.kind() == Kind.KILL && scenario.faults().size() == 1) {
+      onKill(host, fault);
     }
   }
 
-  /** Returns whether this fault blocks a port from before a boot until after it, among equals. */
-  private boolean isSlowPort(Fault port) {
-    return port.kind() == Kind.ISOLATION
-        && layout.has(Option.EQUAL_PRIORITIES)
+  /** Returns whether directors of equal priority only boot, each behind a port that is blocked. */
+  private boolean hasOnlySlowPorts() {
+    return layout.has(Option.EQUAL_PRIORITIES)
         && layout.has(Option.CONNECTION_SYNC)
-        && scenario.faults().size() == 2
-        && scenario.throughout(
-            port.from(),
-            port.from(),
-            f -> f.is(Kind.POWER_CUT, port.director()) && f.until() < port.until());
+        && scenario.faults().stream()
+            .allMatch(port ->
+                port.kind() == Kind.POWER_CUT
+                    || (port.kind() == Kind.ISOLATION
+                        && scenario.throughout(
+                            port.from(),
+                            port.from(),
+                            f ->
+                                f.is(Kind.POWER_CUT, port.director())
+                                    && f.until() < port.until())));
+  }
+
+  /** A backup sends no adverts, so only connection sync shows that one exists. */
+  private void onKill(SimulatedHost host, Fault fault) {
+    long expired = LEASE_NANOS + windows.margin;
+    if (layout.has(Option.CONNECTION_SYNC)
+        && fault.from() > LEASE_NANOS
+        && fault.until() > fault.from() + expired) {
+      world.after(
+          expired,
+          () -> {
+            coverage.recordApplied(Invariant.LEASE);
+            if (layout.virtualAddresses().stream().anyMatch(host::holds)) {
+              throw new Violation(Invariant.LEASE, host + " keeps a VIP without its daemon");
+            }
+          });
+    }
   }
 
   private boolean isMaster(SimulatedHost host) {
@@ -99,20 +128,32 @@ final class RestartInvariant extends AbstractChecker implements SimulationWatche
     }
   }
 
+  /** Other invariants check a master's own reasons for stepping down. */
+  @Override
+  public void effect(SimulatedHost host, DirectorEffect effect) {
+    if (host == established && effect instanceof DirectorEffect.MoveInstances) {
+      established = null;
+      informed.clear();
+    }
+  }
+
   @Override
   public void advertReceived(SimulatedHost to, String instance, SimulatedHost from, int priority) {
-    newcomerKnowsMaster |=
-        to == newcomer && from == established && layout.virtualAddresses().size() == 1;
+    if (from == established && layout.virtualAddresses().size() == 1) {
+      informed.add(to);
+    }
   }
 
   @Override
   public void onVrrpAction(SimulatedHost host, String instance, VrrpAction action) {
     if (host == established && action instanceof VrrpAction.RemoveAddresses) {
-      throw new Violation(
-          Invariant.SENIORITY, host + " yields to " + newcomer + ", which has just booted");
+      throw new Violation(Invariant.SENIORITY, host + " yields to a director that has just booted");
     }
-    if (host == newcomer && newcomerKnowsMaster && action instanceof VrrpAction.SendGarp) {
+    if (informed.contains(host) && action instanceof VrrpAction.SendGarp) {
       throw new Violation(Invariant.SENIORITY, host + " attracts the clients of " + established);
+    }
+    if (action instanceof VrrpAction.AddAddresses && world.has(Kind.FLOATING_BLOCK_REMOVED, host)) {
+      throw new Violation(Invariant.DELIVERY, host + " preempts without the floating address");
     }
     if (restarting != null
         && host != restarting

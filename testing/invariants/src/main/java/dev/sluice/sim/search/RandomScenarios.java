@@ -192,38 +192,65 @@ public final class RandomScenarios {
     long until = from + draft.between(2, 70);
     int first = draft.director();
     boolean all = chance(30);
+    boolean corrected = kind == Fault.Kind.ROUTE_REFUSED && chance(40);
     for (int director = 0; director < draft.layout.directors(); director++) {
       if (all || director == first) {
         draft.put(kind, director, 0, from, until);
+        if (corrected) {
+          draft.put(Fault.Kind.ROUTE_CHANGED, director, 0, until, SimulationTime.NEVER);
+        }
       }
     }
     return FaultScenario.of(seed, draft.layout).with(draft.faults);
   }
 
   /**
-   * Lets a director boot behind a slow switch port, or replaces its daemon in a planned restart.
+   * Lets directors boot behind slow switch ports or without their floating address, or ends a
+   * daemon for a planned restart or for long.
    */
   private FaultScenario generateRestart(long seed) {
     boolean slowPort = chance(50);
+    boolean lacksBlock = !slowPort && chance(20);
     options.add(Option.CONNECTION_SYNC);
-    maybe(Option.EQUAL_PRIORITIES, slowPort ? 100 : 50);
+    maybe(Option.EQUAL_PRIORITIES, slowPort ? 100 : lacksBlock ? 0 : 50);
     maybe(Option.FAST_ADVERTS, 70);
     maybe(Option.SYNC_GROUP, 25);
     maybe(Option.UNICAST, 60);
     maybe(Option.FAST_FAILOVER, 20);
-    maybe(Option.FLOATING_ADDRESS, 20);
-    var draft = new ScenarioDraft(random, new ClusterLayout(ClusterLayout.Kind.VRRP, 2, options));
+    maybe(Option.FLOATING_ADDRESS, lacksBlock ? 100 : 20);
+    int directors = slowPort ? 2 + random.nextInt(3) : 2;
+    var draft =
+        new ScenarioDraft(random, new ClusterLayout(ClusterLayout.Kind.VRRP, directors, options));
     long from = draft.between(12, 16);
     if (slowPort) {
-      int director = random.nextInt(2);
-      long boot = from + draft.between(5, 12);
-      draft.put(Fault.Kind.POWER_CUT, director, 0, from, boot);
-      draft.put(Fault.Kind.ISOLATION, director, 0, from, boot + draft.between(1, 30));
-    } else {
+      bootBehindSlowPorts(draft, from);
+    } else if (lacksBlock) {
+      draft.put(Fault.Kind.POWER_CUT, 0, 0, 0, from);
+      draft.put(Fault.Kind.FLOATING_BLOCK_REMOVED, 0, 0, 1, from + draft.between(5, 40));
+    } else if (chance(75)) {
       long until = from + (chance(60) ? draft.between(0.2, 7) : draft.between(7, 15));
       draft.put(Fault.Kind.KILL, draft.director(), Fault.PLANNED_RESTART, from, until);
+    } else {
+      draft.put(Fault.Kind.KILL, draft.director(), 0, from, from + draft.between(11, 20));
     }
     return FaultScenario.of(seed, draft.layout).with(draft.faults);
+  }
+
+  /** All directors but one are off, perhaps from the start, and then boot at their own pace. */
+  private void bootBehindSlowPorts(ScenarioDraft draft, long from) {
+    int survivor = random.nextInt(draft.layout.directors());
+    long off = chance(30) ? 0 : from;
+    long firstBoot = from + draft.between(8, 12);
+    long uplinkOpens = firstBoot + draft.between(5, 30);
+    for (int director = 0; director < draft.layout.directors(); director++) {
+      if (director != survivor) {
+        long boot = firstBoot + draft.between(0, 4);
+        boolean shares = chance(50);
+        long opens = shares || chance(50) ? uplinkOpens : boot + draft.between(1, 30);
+        draft.put(Fault.Kind.POWER_CUT, director, 0, off, boot);
+        draft.put(Fault.Kind.ISOLATION, director, shares ? Fault.SHARED_UPLINK : 0, off, opens);
+      }
+    }
   }
 
   private FaultScenario generate(long seed) {

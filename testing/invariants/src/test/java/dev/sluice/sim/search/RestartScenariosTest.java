@@ -25,5 +25,6 @@ class RestartScenariosTest {
     }
     assertThat(coverage.count(Invariant.SENIORITY)).isGreaterThan(50);
     assertThat(coverage.count(Invariant.RESTART)).isGreaterThan(25);
+    assertThat(coverage.count(Invariant.LEASE)).isGreaterThan(15);
   }
 }

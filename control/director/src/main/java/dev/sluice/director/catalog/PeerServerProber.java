@@ -1,0 +1,260 @@
+package dev.sluice.director.catalog;
+
+import dev.sluice.api.rollout.VipProbe;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.cluster.PeerTracker;
+import dev.sluice.director.plan.ServicePlan;
+import dev.sluice.director.port.ClockReading;
+import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.EffectOutbox;
+import dev.sluice.linux.Addresses;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.ServiceTable.Exclusion;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.pool.ServicePool;
+import dev.sluice.sync.SyncSnapshot.Peer;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps new clients away from a server on a peer director while that server lacks the VIP.
+ *
+ * <p>With direct routing, the peer's daemon puts the VIP on the loopback. After a boot, the server
+ * therefore passes its checks before it accepts clients. While the peer is disconnected, each VIP
+ * gets a SYN at that server every second, and silence pauses the server. A boot can be quicker than
+ * the loss of the link, so a server that was out of service also returns only after an answer.
+ *
+ * <p>A firewall may drop these probes. So they are also sent, rarely, while the peer is connected
+ * and has the VIP. If they get no answer then, their silence counts for nothing.
+ */
+public final class PeerServerProber {
+  private static final long CONNECTED_INTERVAL_NANOS = 30 * ClockReading.SECOND;
+
+  /**
+   * A dead peer counts as connected for some seconds, so a firewall's silence must outlast that.
+   */
+  private static final long FILTERED_NANOS = 10 * ClockReading.SECOND;
+
+  private static final ServerPauseReason SILENT =
+      new ServerPauseReason(
+          "it has not answered for the VIP, which sluice on that director adds when it starts",
+          /* unreachable= */ true);
+
+  private final ServiceCatalog catalog;
+  private final ServiceReconciler services;
+  private final PeerTracker peers;
+  private final EffectOutbox out;
+
+  private Map<Target, State> targets = Map.of();
+  private @Nullable ServicePlan seenPlan;
+  private Set<InetAddress> seenAddresses = Set.of();
+  private List<State> probing = List.of();
+  private long seenTableVersion = -1;
+  private boolean ticked;
+  private boolean dirty;
+
+  private record Target(InetAddress server, InetAddress vip) {}
+
+  /** What is known about one VIP at one server. */
+  private static final class State {
+    final VipProbe probe;
+    final Map<VirtualServer.Key, Set<RealKey>> serversByPool = new HashMap<>();
+
+    /** The pools in which the server has to answer before it gets new clients. */
+    final Set<VirtualServer.Key> suspectPools = new HashSet<>();
+
+    boolean connected;
+    boolean probedWhileConnected;
+    boolean everAnswered;
+    boolean filtered;
+
+    /** Whether the server was waiting for an answer at the last update. */
+    boolean waited;
+
+    long dueNanos = Long.MIN_VALUE;
+
+    /** Since when probes have had no answer although the peer is connected. */
+    long silentSinceNanos = ClockReading.NEVER;
+
+    State(VipProbe probe) {
+      this.probe = probe;
+    }
+
+    void onLink(boolean up) {
+      connected = up;
+      probedWhileConnected = false;
+      silentSinceNanos = ClockReading.NEVER;
+      dueNanos = Long.MIN_VALUE;
+      if (up) {
+        suspectPools.clear();
+      }
+    }
+
+    void onResult(VipProbe.Result result, long now) {
+      boolean answered = result == VipProbe.Result.ACCEPTED || result == VipProbe.Result.REFUSED;
+      everAnswered |= answered;
+      if (answered || result == VipProbe.Result.ROUTED) {
+        suspectPools.clear();
+        silentSinceNanos = ClockReading.NEVER;
+        filtered = false;
+      } else if (!connected) {
+        suspectPools.addAll(serversByPool.keySet());
+      } else if (probedWhileConnected) {
+        silentSinceNanos = Math.min(silentSinceNanos, now);
+        filtered |= !everAnswered || now - silentSinceNanos >= FILTERED_NANOS;
+      }
+      dueNanos = now + (answered ? CONNECTED_INTERVAL_NANOS : FILTERED_NANOS);
+    }
+  }
+
+  /** Creates a prober without targets. */
+  public PeerServerProber(
+      ServiceCatalog catalog, ServiceReconciler services, PeerTracker peers, EffectOutbox out) {
+    this.catalog = catalog;
+    this.services = services;
+    this.peers = peers;
+    this.out = out;
+  }
+
+  /** Makes the next probes due. Called once a second. */
+  public void tick() {
+    ticked = true;
+  }
+
+  /** Handles the results of the running probes. */
+  public void on(DirectorInput.VipsProbed probed, ClockReading now) {
+    for (int i = 0; i < probing.size(); i++) {
+      probing.get(i).onResult(probed.results().get(i), now.nanos());
+    }
+    probing = List.of();
+    dirty = true;
+  }
+
+  /** Starts the probes that are due, and updates the withheld servers before a table is built. */
+  @SuppressWarnings("ReferenceEquality") // an unchanged plan is the same object
+  public void reconcile(ClockReading now) {
+    Map<InetAddress, Boolean> connected = new HashMap<>();
+    for (Peer peer : peers.electionPeers()) {
+      services.addressesOf(peer).forEach(a -> connected.put(a, peer.summary() != null));
+    }
+    // Reading all servers takes long, so a series of changes does it once a second.
+    if (!connected.keySet().equals(seenAddresses) || (ticked && catalog.plan() != seenPlan)) {
+      seenAddresses = connected.keySet();
+      seenPlan = catalog.plan();
+      findTargets();
+      dirty = true;
+    }
+    targets.forEach((target, state) -> {
+      if (state.connected != connected.getOrDefault(target.server, false)) {
+        state.onLink(!state.connected);
+        dirty = true;
+      }
+    });
+    if (dirty || ticked || seenTableVersion != catalog.tableVersion()) {
+      update(now.nanos());
+      seenTableVersion = catalog.tableVersion();
+    }
+    dirty = false;
+    ticked = false;
+  }
+
+  private void update(long now) {
+    Map<VirtualServer.Key, Set<RealKey>> serving = new HashMap<>();
+    Map<VirtualServer.Key, Set<RealKey>> suspects = new HashMap<>();
+    List<State> due = new ArrayList<>();
+    for (State state : targets.values()) {
+      boolean inService = false;
+      boolean waits = false;
+      for (var pool : state.serversByPool.entrySet()) {
+        if (Collections.disjoint(
+            serving.computeIfAbsent(pool.getKey(), this::servingServers), pool.getValue())) {
+          state.suspectPools.add(pool.getKey());
+        } else {
+          inService = true;
+          if (state.suspectPools.contains(pool.getKey()) && !state.filtered) {
+            waits = true;
+            suspects.computeIfAbsent(pool.getKey(), _ -> new HashSet<>()).addAll(pool.getValue());
+          }
+        }
+      }
+      boolean returned = waits && !state.waited;
+      state.waited = waits;
+      if (inService
+          && (returned || now >= state.dueNanos || (ticked && (waits || !state.connected)))) {
+        due.add(state);
+      }
+    }
+    if (probing.isEmpty() && !due.isEmpty()) {
+      probing = due;
+      due.forEach(state -> state.probedWhileConnected = state.connected);
+      out.add(new DirectorEffect.ProbeVips(due.stream().map(state -> state.probe).toList()));
+    }
+    Map<VirtualServer.Key, Map<RealKey, ServerPauseReason>> withheld = new HashMap<>();
+    suspects.forEach((pool, servers) -> {
+      // The last servers of a pool stay, because the probe may be wrong.
+      if (!servers.containsAll(serving.getOrDefault(pool, Set.of()))) {
+        withheld.put(pool, servers.stream().collect(Collectors.toMap(s -> s, _ -> SILENT)));
+      }
+    });
+    catalog.setWithheld(withheld);
+  }
+
+  private void findTargets() {
+    Map<Target, State> before = targets;
+    before.values().forEach(state -> state.serversByPool.clear());
+    targets = new LinkedHashMap<>();
+    for (ServicePool pool : seenAddresses.isEmpty() ? List.<ServicePool>of() : catalog.all()) {
+      for (RealServer real : pool.config().realServers()) {
+        if (seenAddresses.contains(real.address())
+            && real.forwarding().method() == ForwardingMethod.DR) {
+          catalog.plan().members(pool.key()).stream()
+              .filter(key -> key.mark() == 0 && key.protocol() == Protocol.TCP && key.port() != 0)
+              .forEach(key ->
+                  targets
+                      .computeIfAbsent(
+                          new Target(real.address(), key.address()),
+                          target -> stateOf(target, key.port(), before.get(target)))
+                      .serversByPool
+                      .computeIfAbsent(pool.key(), _ -> new HashSet<>())
+                      .add(new RealKey(real.address(), real.port())));
+        }
+      }
+    }
+    for (State state : targets.values()) {
+      state.suspectPools.retainAll(state.serversByPool.keySet());
+      if (!state.everAnswered && !state.connected) {
+        state.suspectPools.addAll(state.serversByPool.keySet());
+      }
+    }
+  }
+
+  private static State stateOf(Target target, int port, @Nullable State known) {
+    var probe = new VipProbe(Addresses.text(target.server), Addresses.text(target.vip), port, null);
+    return known != null && known.probe.equals(probe) ? known : new State(probe);
+  }
+
+  /** Returns the servers that would get new clients if none were withheld. */
+  private Set<RealKey> servingServers(VirtualServer.Key key) {
+    ServicePool pool = catalog.pool(key);
+    return pool == null
+        ? Set.of()
+        : pool.desiredService().reals().stream()
+            .filter(real -> real.weight() > 0 && real.exclusion() == Exclusion.NONE)
+            .map(ServiceTable.Real::key)
+            .filter(server -> !catalog.isFailing(key, server))
+            .collect(Collectors.toSet());
+  }
+}

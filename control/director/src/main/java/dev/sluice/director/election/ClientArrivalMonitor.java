@@ -1,0 +1,300 @@
+package dev.sluice.director.election;
+
+import dev.sluice.api.maintenance.ServerWaitAnswer;
+import dev.sluice.api.problem.Problem;
+import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Subject;
+import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.director.address.VipOwnershipTable;
+import dev.sluice.director.catalog.ServiceReconciler;
+import dev.sluice.director.cluster.PeerTracker;
+import dev.sluice.director.port.ClockReading;
+import dev.sluice.director.port.DirectorEffect.ReadArrivals;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.EffectOutbox;
+import dev.sluice.linux.Addresses;
+import dev.sluice.sync.ClientArrivalReport;
+import dev.sluice.sync.ClientArrivalReport.Misdirected;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.SyncSnapshot.Peer;
+import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.VrrpStatus.Instance;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Observes at which director the clients of the VRRP addresses arrive, once a second.
+ *
+ * <p>Clients that arrive at a director without their address are <em>misdirected</em>: a router has
+ * not followed the last move. The peers learn of them, so that the master repeats its gratuitous
+ * ARP, and a drain waits for their end. They never move a VIP. Clients that arrive at a master give
+ * it seniority.
+ */
+public final class ClientArrivalMonitor {
+  /** How long no client must have arrived for a move to be finished. */
+  private static final long QUIET_NANOS = 2 * ClockReading.SECOND;
+
+  /** Packets are still on their way after a move, and a reading covers the second before it. */
+  private static final long GRACE_NANOS = 2 * ClockReading.SECOND;
+
+  /** Some cloud networks follow gratuitous ARP several seconds late. */
+  private static final long LASTING_NANOS = 10 * ClockReading.SECOND;
+
+  /** How long an address is still reported after its last client. */
+  private static final long REPORT_NANOS = 5 * ClockReading.SECOND;
+
+  /** After this time without a client, the next one begins a new fault. */
+  private static final long EPISODE_NANOS = 60 * ClockReading.SECOND;
+
+  /**
+   * How many advert intervals after its first client a master has seniority. A newcomer can attract
+   * clients just as it meets the real master, and has yielded by then.
+   */
+  private static final int SENIORITY_INTERVALS = 3;
+
+  private final Supplier<Configuration> configuration;
+  private final VipOwnershipTable addresses;
+  private final ServiceReconciler services;
+  private final PeerTracker peers;
+  private final VrrpController instances;
+  private final EffectOutbox out;
+
+  private ReadArrivals lastRead = ReadArrivals.NONE;
+  private final Map<InetAddress, Watch> watches = new LinkedHashMap<>();
+  private Set<InetAddress> unwatchable = Set.of();
+  private long seenServicesVersion = -1;
+  private long seenRoleChanges = -1;
+  private boolean due;
+  private long readAtNanos;
+
+  /** When each own address had its first client in the current term as master. */
+  private final Map<InetAddress, Long> firstServedNanos = new LinkedHashMap<>();
+
+  private List<Misdirected> misdirected = List.of();
+
+  /** What is known about the clients of one address that another director should serve. */
+  private static final class Watch {
+    /** The last time at which this director was entitled to the clients. */
+    long entitledNanos;
+
+    /** The last time at which a client arrived, or may have. */
+    long busyNanos;
+
+    String sender = "";
+    String doubt = "";
+    long firstMisdirectedNanos = ClockReading.NEVER;
+    long lastMisdirectedNanos;
+
+    Watch(long now) {
+      entitledNanos = now;
+      busyNanos = now;
+    }
+
+    void onClient(String mac, long now) {
+      sender = mac;
+      busyNanos = now;
+      if (now - entitledNanos > GRACE_NANOS) {
+        firstMisdirectedNanos = isWithin(EPISODE_NANOS, now) ? firstMisdirectedNanos : now;
+        lastMisdirectedNanos = now;
+      }
+    }
+
+    boolean isWithin(long nanos, long now) {
+      return firstMisdirectedNanos != ClockReading.NEVER && now - lastMisdirectedNanos < nanos;
+    }
+  }
+
+  /** Creates a monitor that watches nothing until VRRP has reported its instances. */
+  public ClientArrivalMonitor(
+      Supplier<Configuration> configuration,
+      VipOwnershipTable addresses,
+      ServiceReconciler services,
+      PeerTracker peers,
+      VrrpController instances,
+      EffectOutbox out) {
+    this.configuration = configuration;
+    this.addresses = addresses;
+    this.services = services;
+    this.peers = peers;
+    this.instances = instances;
+    this.out = out;
+  }
+
+  /** Makes the next reading due. Called once a second. */
+  public void tick() {
+    due = true;
+  }
+
+  /** Requests a reading if one is due, or if an address has moved. */
+  public void reconcile() {
+    if (!due && seenRoleChanges == addresses.roleChanges()) {
+      return;
+    }
+    due = false;
+    seenRoleChanges = addresses.roleChanges();
+    ReadArrivals next = nextRead();
+    if (!next.equals(ReadArrivals.NONE) || !lastRead.equals(ReadArrivals.NONE)) {
+      lastRead = next;
+      out.add(next);
+    }
+  }
+
+  private ReadArrivals nextRead() {
+    boolean needsClients = !instances.seniority().hasServed() && !peers.electionPeers().isEmpty();
+    Map<InetAddress, String> absent = new LinkedHashMap<>();
+    Set<InetAddress> own = new HashSet<>();
+    for (VrrpInstance instance : configuration.get().vrrpInstances()) {
+      Stream.concat(
+              instance.held().addresses().stream(), instance.held().excludedAddresses().stream())
+          .filter(line -> !line.address().isLinkLocalAddress() && !instances.all().isEmpty())
+          .filter(line -> !addresses.owners().announced().contains(line.address()))
+          .forEach(line -> {
+            if (!addresses.isMasterOf(line.address())) {
+              absent.put(line.address(), deviceOf(line, instance));
+            } else if (needsClients) {
+              own.add(line.address());
+            }
+          });
+    }
+    if (!absent.isEmpty() && seenServicesVersion != services.version()) {
+      seenServicesVersion = services.version();
+      unwatchable = addresses.vipsOfUnlistedLocalServers(services.activeTable());
+    }
+    absent.keySet().removeAll(unwatchable);
+    if (absent.isEmpty() && own.isEmpty()) {
+      return ReadArrivals.NONE;
+    }
+    Set<InetAddress> directors = new HashSet<>();
+    peers.electionPeers().forEach(peer -> directors.add(peer.address()));
+    instances.all().stream()
+        .filter(instance -> instance.state() != VrrpState.MASTER)
+        .flatMap(instance -> Stream.ofNullable(instance.master()))
+        .forEach(directors::add);
+    return new ReadArrivals(absent, own, directors);
+  }
+
+  /**
+   * Returns the interface on which clients of an address arrive. Frames for a virtual MAC are not
+   * addressed to its parent, so a switch that floods them raises nothing there.
+   */
+  private static String deviceOf(VirtualAddress line, VrrpInstance instance) {
+    String device = line.device();
+    return device == null || device.equals("lo") || device.equals(instance.ownDevice())
+        ? Objects.requireNonNullElse(instance.interfaceName(), "")
+        : device;
+  }
+
+  /** Handles the result of a reading. */
+  public void on(DirectorInput.Arrivals seen, ClockReading time) {
+    long now = time.nanos();
+    readAtNanos = now;
+    watches.keySet().retainAll(lastRead.absent().keySet());
+    List<Misdirected> found = new ArrayList<>();
+    for (InetAddress address : lastRead.absent().keySet()) {
+      Watch watch = watches.computeIfAbsent(address, _ -> new Watch(now));
+      // A former master keeps a floating address until the provider has moved it.
+      watch.entitledNanos = addresses.isOwned(address) ? now : watch.entitledNanos;
+      watch.doubt = seen.unknown().getOrDefault(address, "");
+      watch.busyNanos = watch.doubt.isEmpty() ? watch.busyNanos : now;
+      String sender = seen.senders().get(address);
+      if (sender != null) {
+        watch.onClient(sender, now);
+      }
+      if (watch.isWithin(REPORT_NANOS, now) && found.size() < ClientArrivalReport.MAX_ADDRESSES) {
+        boolean lasting = watch.lastMisdirectedNanos - watch.firstMisdirectedNanos >= LASTING_NANOS;
+        found.add(new Misdirected(address, watch.sender, lasting));
+      }
+    }
+    misdirected = found;
+    updateSeniority(seen.senders().keySet(), now);
+  }
+
+  private void updateSeniority(Set<InetAddress> withClients, long now) {
+    withClients.forEach(address -> firstServedNanos.putIfAbsent(address, now));
+    firstServedNanos.keySet().retainAll(lastRead.own());
+    long interval =
+        instances.all().stream().mapToLong(i -> i.advertInterval().toNanos()).max().orElse(0);
+    if (firstServedNanos.values().stream()
+        .anyMatch(first -> now - first >= SENIORITY_INTERVALS * interval)) {
+      instances.seniority().onServed();
+    }
+  }
+
+  /** Returns what the peers are told. */
+  public ClientArrivalReport report() {
+    return new ClientArrivalReport(instances.seniority().hasServed(), misdirected);
+  }
+
+  /** Returns whether the clients have left this director, as a response to a waiting operator. */
+  public ServerWaitAnswer buildWaitResponse() {
+    List<String> waitingFor = new ArrayList<>();
+    instances.all().stream()
+        .filter(instance -> instance.state() == VrrpState.MASTER)
+        .map(Instance::name)
+        .forEach(name -> waitingFor.add("this director is MASTER of " + name + " again"));
+    boolean futile = !waitingFor.isEmpty();
+    watches.forEach((address, watch) -> {
+      // The ticks come a little late, by different amounts.
+      if (readAtNanos - watch.busyNanos < QUIET_NANOS - ClockReading.SECOND / 100) {
+        waitingFor.add(describeWait(Addresses.text(address), watch));
+      }
+    });
+    List<String> notes =
+        unwatchable.stream()
+            .filter(address -> !addresses.owners().of(address).isEmpty())
+            .map(address ->
+                "whether clients of "
+                    + Addresses.text(address)
+                    + " still arrive here is unknown, because the master also sends packets to this"
+                    + " machine's server; a cluster block tells them apart")
+            .sorted()
+            .toList();
+    return new ServerWaitAnswer(
+        waitingFor.isEmpty(), futile, 0, 0, waitingFor.stream().distinct().toList(), notes);
+  }
+
+  private static String describeWait(String address, Watch watch) {
+    if (!watch.doubt.isEmpty()) {
+      return "clients of " + address + " may still arrive here: " + watch.doubt;
+    }
+    return watch.lastMisdirectedNanos == watch.busyNanos
+        ? "clients of " + address + " still arrive here, from the MAC address " + watch.sender
+        : "clients may still be on their way here";
+  }
+
+  /** Returns a problem for each address whose clients keep arriving here, or at a peer. */
+  public List<Problem> problems() {
+    List<Problem> all = new ArrayList<>();
+    misdirected.stream()
+        .filter(Misdirected::lasting)
+        .forEach(one -> all.add(problem(one, "this director")));
+    for (Peer peer : peers.electionPeers()) {
+      DirectorSummary summary = peer.summary();
+      if (summary != null) {
+        summary.arrivals().misdirected().stream()
+            .filter(one -> one.lasting() && addresses.isMasterOf(one.address()))
+            .forEach(one -> all.add(problem(one, peer.label())));
+      }
+    }
+    return all;
+  }
+
+  private static Problem problem(Misdirected one, String director) {
+    return ProblemCode.CLIENTS_MISDIRECTED.of(
+        Subject.address(one.address()),
+        ("clients of %s keep arriving at %s, which does not have that address. Their frames come"
+                + " from the MAC address %s, which probably ignores gratuitous ARP, or has a static"
+                + " ARP entry or a route to that director")
+            .formatted(Addresses.text(one.address()), director, one.sender()));
+  }
+}
