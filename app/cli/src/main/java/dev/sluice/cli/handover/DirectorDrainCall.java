@@ -201,7 +201,8 @@ public final class DirectorDrainCall {
     try {
       return daemon.send(new Request.Wait(ServerWait.forDirector(1)), ServerWaitAnswer.class);
     } catch (RefusedException e) {
-      if (!e.unknown() && !String.valueOf(e.getMessage()).contains(KIND)) {
+      // An older daemon takes the request for one about servers, and finds none.
+      if (!e.unknown() && !e.absent()) {
         throw e;
       }
       String note = "the daemon is older than this command, and cannot see where clients arrive";

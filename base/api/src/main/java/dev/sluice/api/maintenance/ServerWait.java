@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param waitSeconds the timeout; a client repeats the request to wait longer
  * @param site the drained site to wait for instead of servers, or null
  * @param director whether to wait until no client arrives at this director any longer. False is
- *     treated as null, because an older daemon refuses the field
+ *     treated as null, which is not sent
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ServerWait(

@@ -334,7 +334,8 @@ public sealed interface Request {
               servers.optionalText("service"),
               servers.optionalText("real"),
               seconds,
-              servers.optionalText("site")));
+              servers.optionalText("site"),
+              servers.flag("director")));
     }
   }
 

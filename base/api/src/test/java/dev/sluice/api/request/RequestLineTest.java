@@ -87,6 +87,7 @@ class RequestLineTest {
         new Request.Reload(true),
         new Request.Overview(3L),
         new Request.Wait(new ServerWait(ServerWait.Until.UP, "web", "192.0.2.21", 5, null)),
+        new Request.Wait(ServerWait.forDirector(1)),
         new Request.History("192.0.2.10:80/tcp"),
         new Request.Traffic(30),
         new Request.ShowConfiguration("web"),

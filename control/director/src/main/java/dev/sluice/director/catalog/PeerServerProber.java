@@ -6,6 +6,7 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.cluster.PeerTracker;
+import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.ClockReading;
 import dev.sluice.director.port.DirectorEffect;
@@ -23,6 +24,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -62,11 +64,14 @@ public final class PeerServerProber {
   private @Nullable ServicePlan seenPlan;
   private Set<InetAddress> seenAddresses = Set.of();
   private List<State> probing = List.of();
+  private final Set<PoolServer> journaled = new LinkedHashSet<>();
   private long seenTableVersion = -1;
   private boolean ticked;
   private boolean dirty;
 
   private record Target(InetAddress server, InetAddress vip) {}
+
+  private record PoolServer(VirtualServer.Key pool, RealKey server) {}
 
   /** What is known about one VIP at one server. */
   private static final class State {
@@ -79,6 +84,7 @@ public final class PeerServerProber {
     boolean connected;
     boolean probedWhileConnected;
     boolean everAnswered;
+    boolean silent;
     boolean filtered;
 
     /** Whether the server was waiting for an answer at the last update. */
@@ -106,6 +112,7 @@ public final class PeerServerProber {
     void onResult(VipProbe.Result result, long now) {
       boolean answered = result == VipProbe.Result.ACCEPTED || result == VipProbe.Result.REFUSED;
       everAnswered |= answered;
+      silent = !answered;
       if (answered || result == VipProbe.Result.ROUTED) {
         suspectPools.clear();
         silentSinceNanos = ClockReading.NEVER;
@@ -210,6 +217,38 @@ public final class PeerServerProber {
       }
     });
     catalog.setWithheld(withheld);
+    journal(withheld);
+  }
+
+  /** A server that only waits a moment for its first answer is not worth an event. */
+  private void journal(Map<VirtualServer.Key, Map<RealKey, ServerPauseReason>> withheld) {
+    for (PoolServer one : List.copyOf(journaled)) {
+      if (!withheld.getOrDefault(one.pool, Map.of()).containsKey(one.server)) {
+        journaled.remove(one);
+        out.addEvent(
+            new JournalEvent.RealResumed(
+                one.pool,
+                one.server,
+                "it no longer waits for the VIP",
+                catalog.names().of(one.pool, one.server)));
+      }
+    }
+    Set<InetAddress> silent = new HashSet<>();
+    targets.forEach((target, state) -> {
+      if (state.silent) {
+        silent.add(target.server);
+      }
+    });
+    withheld.forEach((pool, servers) ->
+        servers.keySet().stream()
+            .filter(server -> silent.contains(server.address()))
+            .forEach(server -> {
+              if (journaled.add(new PoolServer(pool, server))) {
+                out.addEvent(
+                    new JournalEvent.RealPaused(
+                        pool, server, SILENT.evidence(), catalog.names().of(pool, server)));
+              }
+            }));
   }
 
   private void findTargets() {

@@ -75,7 +75,7 @@ public final class GlobalVrrpKeywords {
           .byDefault(VrrpInstance.Held.VIP_LEASE_SECONDS)
           .since("sluice")
           .meaning(
-              "Seconds for which the kernel keeps a VIP that a killed or hung daemon no longer renews; 0: forever. It applies once another router of the group has been seen.");
+              "Seconds for which the kernel keeps a VIP that a killed or hung daemon no longer renews; 0: forever. It applies once another router of the group has been seen, by its adverts or by connection sync.");
 
   public static final Setting<Boolean> VRRP_LOWER_PRIO_NO_ADVERT =
       KEYWORDS
