@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -153,12 +154,21 @@ final class EffectExecutor {
 
   private void probeVips(List<VipProbe> probes) {
     Set<InetAddress> vips = subsystems.director.view().virtualAddresses();
-    vipProbes.start(
-        System.nanoTime(),
-        () -> VipAcceptanceProber.send(probes, vips).results(),
-        Collections.nCopies(probes.size(), VipProbe.Result.NOT_SENT),
-        subsystems.core::execute,
-        results -> subsystems.director.post(new DirectorInput.VipsProbed(results)));
+    var notSent = Collections.nCopies(probes.size(), VipProbe.Result.NOT_SENT);
+    Consumer<List<VipProbe.Result>> deliver =
+        results -> subsystems.director.post(new DirectorInput.VipsProbed(results));
+    try {
+      vipProbes.start(
+          System.nanoTime(),
+          () -> VipAcceptanceProber.send(probes, vips).results(),
+          notSent,
+          subsystems.core::execute,
+          deliver);
+    } catch (RuntimeException | Error e) {
+      // No thread has started, and the director sends no further probe without a result.
+      deliver.accept(notSent);
+      throw e;
+    }
   }
 
   private DirectorInput readAddresses(DirectorEffect.ReadAddresses effect) {

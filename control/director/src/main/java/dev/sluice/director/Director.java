@@ -473,6 +473,7 @@ public final class Director {
     parts.services().recompute();
     parts.localServers().recompute();
     parts.pauses().recompute();
+    parts.peerServers().recompute();
     parts.revisions().recompute();
     parts.syncPolicy().recompute();
     parts.serverDrains().recompute();

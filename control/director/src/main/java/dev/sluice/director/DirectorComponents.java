@@ -151,6 +151,8 @@ record DirectorComponents(
             new ImpairmentTracker(catalog, readiness),
             drains.director(),
             out);
+    var arrivals =
+        new ClientArrivalMonitor(activeConfiguration, addresses, services, peers, instances, out);
     var announcements = new AnnouncementController(readiness, drains, peers, out);
     var reachability =
         new SiteReachability(
@@ -209,8 +211,8 @@ record DirectorComponents(
         readiness,
         quorums,
         instances,
-        new ClientArrivalMonitor(activeConfiguration, addresses, services, peers, instances, out),
-        new GarpRefresher(loader, peers, instances, out),
+        arrivals,
+        new GarpRefresher(loader, arrivals, peers, instances, out),
         announcements,
         siteHealth,
         new SiteOverviewBuilder(activeConfiguration, catalog, peers, drains, siteHealth),

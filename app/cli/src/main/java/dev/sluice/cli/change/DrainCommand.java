@@ -68,8 +68,8 @@ public final class DrainCommand implements Subcommand {
         "--deadline",
         "TIME",
         "how long existing connections may last, such as 10m; for a director or site:"
-            + " how long to retry while the other directors are not ready; for a site also"
-            + " the timeout of --wait (default there: 2m)");
+            + " how long to retry while the other directors are not ready, and the timeout of"
+            + " --wait (default: 30s after the move, and 2m for a site)");
     Declare.value(
         spec,
         "--then",
@@ -87,7 +87,7 @@ public final class DrainCommand implements Subcommand {
         "--wait",
         "wait until the server has no connection left on any director, or until the"
             + " deadline; for a director: wait until the other directors have all VIPs, and"
-            + " no more traffic arrives for announced VIPs");
+            + " no more clients arrive here");
   }
 
   @Override

@@ -22,6 +22,7 @@ import dev.sluice.cli.command.WaitProgressPrinter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -60,7 +61,7 @@ public final class DirectorDrainCall {
         spec,
         FORCE,
         "for a director, machine or site: proceed even if the other directors are not"
-            + " ready, and report what breaks");
+            + " ready, and report what breaks; do not watch where clients arrive");
   }
 
   /**
@@ -129,8 +130,15 @@ public final class DirectorDrainCall {
     }
     int status = exitStatus(answer);
     if (site == null && command.awaitsClients() && status == ExitCode.OK) {
-      answer = awaitDeparture(context, answer, KIND, nanos == null ? null : end);
+      DirectorAnswer moved = answer;
+      answer = awaitDeparture(context, moved, KIND, nanos == null ? null : end);
       status = answer.result() == MoveResult.DONE ? ExitCode.OK : ExitCode.NO;
+      if (status != ExitCode.OK && output != OutputFormat.JSON) {
+        context.terminal().out().println(text(moved, false));
+        context.terminal().printError("do not shut this director down yet: " + answer.reason());
+        Optional.ofNullable(answer.note()).ifPresent(context.terminal()::printError);
+        return status;
+      }
     }
     if (output == OutputFormat.JSON) {
       context.terminal().out().println(ApiJson.toJson(answer));

@@ -4,7 +4,6 @@ import dev.sluice.director.port.DirectorEffect.ReadArrivals;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.SyscallException;
-import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.Neighbour;
 import dev.sluice.linux.netlink.Route;
 import dev.sluice.linux.netlink.RtnetlinkClient;
@@ -17,10 +16,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,9 +28,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClientArrivalReader {
   private static final int ANY_DEVICE = 0;
+  private static final String UNKNOWN_DIRECTORS =
+      "they look like the master's packets for this machine's server, because no other director's"
+          + " address is a neighbor on that interface";
 
   private final XdpArrivalReader xdp;
-  private final Map<Integer, Tap> taps = new HashMap<>();
+  private final Map<Place, Tap> taps = new HashMap<>();
   private ReadArrivals previous = ReadArrivals.NONE;
 
   /** The MAC addresses from which the other directors have sent frames, by their IP addresses. */
@@ -40,6 +41,9 @@ public final class ClientArrivalReader {
 
   /** It stays open between readings, because closing one interrupts every thread of the JVM. */
   private @Nullable RtnetlinkClient netlink;
+
+  /** Where a tap listens, whether it ignores the other directors, and its number there. */
+  private record Place(int ifindex, boolean ignoresDirectors, int number) {}
 
   /** An open tap, and what its filter selects. */
   private record Tap(DestinationTap socket, Set<InetAddress> vips, Set<MacAddress> ignored) {}
@@ -54,8 +58,8 @@ public final class ClientArrivalReader {
     Map<InetAddress, String> senders = new HashMap<>();
     Map<InetAddress, String> unknown = new HashMap<>();
     try {
-      directorMacs.keySet().retainAll(request.directors());
-      taps.forEach((ifindex, tap) -> collect(ifindex, tap, request.directors(), senders));
+      directorMacs.keySet().retainAll(previous.directors());
+      taps.forEach((place, tap) -> collect(place, tap, senders, unknown));
       retune(request);
       xdp.read(request, senders, unknown);
     } catch (SyscallException | PlaneException e) {
@@ -70,15 +74,26 @@ public final class ClientArrivalReader {
   }
 
   private void collect(
-      int ifindex, Tap tap, Set<InetAddress> directors, Map<InetAddress, String> senders) {
+      Place place, Tap tap, Map<InetAddress, String> senders, Map<InetAddress, String> unknown) {
     List<DestinationTap.Frame> frames = tap.socket.read();
-    if (!frames.isEmpty()) {
-      learnMacs(ifindex, directors);
+    if (place.ignoresDirectors && !frames.isEmpty()) {
+      learnMacs(place.ifindex, previous.directors());
     }
-    frames.stream()
-        .filter(frame -> tap.vips.contains(frame.destination()))
-        .filter(frame -> !directorMacs.containsValue(frame.sender()))
-        .forEach(frame -> senders.put(frame.destination(), frame.sender().toString()));
+    for (DestinationTap.Frame frame : frames) {
+      if (!tap.vips.contains(frame.destination())) {
+        continue;
+      }
+      if (place.ignoresDirectors && directorMacs.isEmpty()) {
+        unknown.put(frame.destination(), UNKNOWN_DIRECTORS);
+      } else if (!place.ignoresDirectors || !directorMacs.containsValue(frame.sender())) {
+        senders.put(frame.destination(), frame.sender().toString());
+      }
+    }
+    if (tap.socket.hasOverflowed()) {
+      tap.vips.stream()
+          .filter(vip -> !senders.containsKey(vip))
+          .forEach(vip -> unknown.putIfAbsent(vip, "other packets have crowded them out"));
+    }
   }
 
   /** A director that sends packets here has resolved this host's address, and so is a neighbor. */
@@ -97,44 +112,59 @@ public final class ClientArrivalReader {
     }
   }
 
-  /** Opens, changes and closes taps. No frame can arrive on an interface that does not exist. */
+  /** Opens, changes and closes taps. */
   private void retune(ReadArrivals request) {
-    Map<Integer, Set<InetAddress>> wanted = new HashMap<>();
-    request.absent().entrySet().stream()
-        .collect(
-            Collectors.groupingBy(
-                Map.Entry::getValue, Collectors.mapping(Map.Entry::getKey, Collectors.toSet())))
-        .forEach((device, vips) -> indexOf(device).forEach(ifindex -> add(wanted, ifindex, vips)));
-    add(wanted, ANY_DEVICE, request.own());
-    for (Integer ifindex : Set.copyOf(taps.keySet())) {
-      Tap unused = wanted.containsKey(ifindex) ? null : taps.remove(ifindex);
+    Map<Place, Set<InetAddress>> wanted = new HashMap<>();
+    Map<String, Optional<Integer>> indexes = new HashMap<>();
+    request
+        .absent()
+        .forEach((vip, device) ->
+            indexes
+                .computeIfAbsent(device, this::indexOf)
+                .ifPresent(ifindex -> add(wanted, ifindex, request, vip)));
+    request.own().forEach(vip -> add(wanted, ANY_DEVICE, request, vip));
+    for (Place place : Set.copyOf(taps.keySet())) {
+      Tap unused = wanted.containsKey(place) ? null : taps.remove(place);
       if (unused != null) {
         Thread.ofPlatform().name("sluice-tap").daemon().start(unused.socket::close);
       }
     }
-    Set<MacAddress> ignored = Set.copyOf(directorMacs.values());
-    wanted.forEach((ifindex, vips) -> {
+    wanted.forEach((place, vips) -> {
+      Set<MacAddress> ignored =
+          place.ignoresDirectors ? Set.copyOf(directorMacs.values()) : Set.of();
       Tap tap =
           taps.computeIfAbsent(
-              ifindex, _ -> new Tap(DestinationTap.open(ifindex), Set.of(), Set.of()));
+              place, _ -> new Tap(DestinationTap.open(place.ifindex), Set.of(), Set.of()));
       if (!tap.vips.equals(vips) || !tap.ignored.equals(ignored)) {
         tap.socket.select(vips, ignored);
-        taps.put(ifindex, new Tap(tap.socket, vips, ignored));
+        taps.put(place, new Tap(tap.socket, vips, ignored));
       }
     });
   }
 
   private static void add(
-      Map<Integer, Set<InetAddress>> wanted, int ifindex, Set<InetAddress> vips) {
-    for (InetAddress vip : vips) {
-      wanted.computeIfAbsent(ifindex, _ -> new HashSet<>()).add(vip);
+      Map<Place, Set<InetAddress>> wanted, int ifindex, ReadArrivals request, InetAddress vip) {
+    boolean ignoresDirectors = request.servedHere().contains(vip);
+    int number = 0;
+    while (wanted.getOrDefault(new Place(ifindex, ignoresDirectors, number), Set.of()).size()
+        >= DestinationTap.MAX_ADDRESSES) {
+      number++;
     }
+    wanted
+        .computeIfAbsent(new Place(ifindex, ignoresDirectors, number), _ -> new HashSet<>())
+        .add(vip);
   }
 
-  private Stream<Integer> indexOf(String device) {
-    return device.isEmpty()
-        ? Stream.of(ANY_DEVICE)
-        : netlink().link(device).map(Link::index).stream();
+  /**
+   * Returns where the clients of an address on this device arrive. That is nowhere if the device
+   * does not exist, and anywhere if it only holds addresses.
+   */
+  private Optional<Integer> indexOf(String device) {
+    return device.isEmpty() || device.equals("lo")
+        ? Optional.of(ANY_DEVICE)
+        : netlink()
+            .link(device)
+            .map(link -> "dummy".equals(link.kind()) ? ANY_DEVICE : link.index());
   }
 
   private RtnetlinkClient netlink() {

@@ -1,42 +1,69 @@
 package dev.sluice.daemon.forwarding;
 
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.plan.FirewallMarkRules;
 import dev.sluice.director.port.DirectorEffect.ReadArrivals;
+import dev.sluice.linux.Addresses;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.PacketTraceBatch;
 import dev.sluice.lvs.ServiceTable;
 import java.net.InetAddress;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the clients whose packets the data plane forwards at XDP, where no packet socket sees them.
- * The services' counters show that packets arrive, and a trace then shows their interface and
- * sender. A trace turns the fast path off, so it runs only while counters grow that should not.
+ * The services' counters show that packets arrive. A trace then shows whether they come from a
+ * network card or from this host's containers, and names their sender. A trace turns the fast path
+ * off, so it covers one VIP at a time, and its result is reused. Times are counted in readings.
  */
 final class XdpArrivalReader {
-  /** For how many readings a trace goes on after the counters have stopped growing. */
+  /** Packets that are under way at a move are not worth a trace. */
+  private static final int READINGS_BEFORE_TRACE = 2;
+
+  /** For how long a trace waits for a packet, and for how long its result is then reused. */
   private static final int TRACE_READINGS = 20;
 
-  /** For how many readings nothing is traced after a trace has found only local clients. */
-  private static final int PAUSE_READINGS = 60;
+  /** A trace that finds only local packets lasts long enough for a drain to succeed. */
+  private static final int LOCAL_READINGS = 5;
 
-  private static final PacketTraceBatch.Filter ALL = new PacketTraceBatch.Filter(null, 0, true);
+  /** The verdicts of packets that are for no service, such as the replies to health checks. */
+  private static final Set<String> UNRELATED =
+      Set.of("no_service", "not_ip", "other_host", "other_protocol", "icmp", "unsolicited");
+
   private static final int SOURCE_MAC = 6;
 
   private final Supplier<@Nullable DataPlane> plane;
   private final Supplier<ServiceTable> table;
-  private Map<InetAddress, Long> packets = Map.of();
-  private PacketTraceBatch.Filter filter = ALL;
-  private int lastSequence = -1;
-  private int traceReadingsLeft;
-  private int pauseReadingsLeft;
+  private final Map<InetAddress, Watch> watches = new LinkedHashMap<>();
+  private Map<String, Long> verdicts = Map.of();
+  private Set<InetAddress> counted = Set.of();
+  private Map<VirtualServer.Key, Long> packets = Map.of();
+  private long reading;
+
+  private @Nullable InetAddress traced;
+  private int lastSequence;
+  private long traceEnd;
+
+  /** What is known about one address that another director should serve. */
+  private static final class Watch {
+    long nextTrace;
+    @Nullable String sender;
+
+    Watch(long nextTrace) {
+      this.nextTrace = nextTrace;
+    }
+  }
 
   XdpArrivalReader(Supplier<@Nullable DataPlane> plane, Supplier<ServiceTable> table) {
     this.plane = plane;
@@ -46,32 +73,45 @@ final class XdpArrivalReader {
   /** Adds to the maps of {@link dev.sluice.director.port.DirectorInput.Arrivals}. */
   void read(
       ReadArrivals request, Map<InetAddress, String> senders, Map<InetAddress, String> unknown) {
+    reading++;
+    watches.keySet().retainAll(request.absent().keySet());
     DataPlane open = plane.get();
     Set<Integer> cards = open == null ? Set.of() : xdpCards(open);
     if (open == null || cards.isEmpty()) {
       return;
     }
+    request
+        .absent()
+        .keySet()
+        .forEach(vip -> watches.putIfAbsent(vip, new Watch(reading + READINGS_BEFORE_TRACE)));
     Set<InetAddress> busy = growingAddresses(open, request);
-    busy.stream().filter(request.own()::contains).forEach(vip -> senders.putIfAbsent(vip, ""));
-    busy.retainAll(request.absent().keySet());
-    InetAddress traced = traceReadingsLeft > 0 ? readTrace(open, cards, senders) : null;
-    if (pauseReadingsLeft > 0) {
-      pauseReadingsLeft--;
-      return;
+    InetAddress covered = readTrace(open, cards, busy);
+    for (InetAddress vip : busy) {
+      Watch watch = watches.get(vip);
+      if (watch == null) {
+        senders.putIfAbsent(vip, "");
+        continue;
+      }
+      if (watch.sender != null) {
+        senders.put(vip, watch.sender);
+      } else if (!vip.equals(covered) && !senders.containsKey(vip)) {
+        unknown.put(vip, "the data plane has forwarded packets for it");
+      }
     }
-    traceReadingsLeft = request.absent().isEmpty() ? 0 : Math.max(0, traceReadingsLeft - 1);
-    if (traced != null && busy.contains(traced)) {
-      traceReadingsLeft = TRACE_READINGS;
-    } else if (!busy.isEmpty()) {
-      InetAddress vip = busy.iterator().next();
-      var host = new ServiceTable.Prefix(vip, 8 * vip.getAddress().length);
-      filter = new PacketTraceBatch.Filter(host, 0, true);
-      lastSequence = open.trace(filter, -1).lastSequence();
-      traceReadingsLeft = TRACE_READINGS;
+    if (traced == null) {
+      watches.entrySet().stream()
+          .filter(watch -> busy.contains(watch.getKey()) && reading >= watch.getValue().nextTrace)
+          .min(Comparator.comparingLong(watch -> watch.getValue().nextTrace))
+          .ifPresent(watch -> {
+            traced = watch.getKey();
+            traceEnd = reading + TRACE_READINGS;
+            lastSequence = open.trace(filterOf(watch.getKey()), -1).lastSequence();
+          });
     }
-    busy.stream()
-        .filter(vip -> !senders.containsKey(vip))
-        .forEach(vip -> unknown.put(vip, "the data plane has forwarded packets for it"));
+  }
+
+  private static PacketTraceBatch.Filter filterOf(InetAddress vip) {
+    return new PacketTraceBatch.Filter(new ServiceTable.Prefix(vip, Addresses.width(vip)), 0, true);
   }
 
   private static Set<Integer> xdpCards(DataPlane open) {
@@ -81,46 +121,77 @@ final class XdpArrivalReader {
         .collect(Collectors.toSet());
   }
 
+  /** A mark service that is not limited to single addresses may be for any VIP. */
   private Set<InetAddress> growingAddresses(DataPlane open, ReadArrivals request) {
-    Set<VirtualServer.Key> services =
-        table.get().services().stream()
-            .map(ServiceTable.Service::key)
-            .filter(key ->
-                request.absent().containsKey(key.address())
-                    || request.own().contains(key.address()))
-            .collect(Collectors.toSet());
-    Map<InetAddress, Long> before = packets;
+    Set<InetAddress> vips = new HashSet<>(request.own());
+    vips.addAll(request.absent().keySet());
+    Map<String, Long> current = new HashMap<>(open.status().verdicts());
+    current.keySet().removeAll(UNRELATED);
+    Set<InetAddress> growing = new HashSet<>();
+    // The counters of all servers take long to read, and a backup usually forwards nothing.
+    if (current.equals(verdicts) && vips.equals(counted)) {
+      return growing;
+    }
+    verdicts = current;
+    counted = vips;
+    ServiceTable active = table.get();
+    Map<VirtualServer.Key, Set<InetAddress>> services = new HashMap<>();
+    for (ServiceTable.Service service : active.services()) {
+      Set<InetAddress> of = FirewallMarkRules.addressesOf(active.rules(), service.key());
+      if (of.isEmpty() || !Collections.disjoint(vips, of)) {
+        services.put(service.key(), of.isEmpty() ? vips : of);
+      }
+    }
+    Map<VirtualServer.Key, Long> before = packets;
     packets = new HashMap<>();
-    open.counters(services)
-        .forEach(one -> packets.merge(one.key().address(), one.counters().inPackets(), Long::sum));
-    Set<InetAddress> growing = new HashSet<>(packets.keySet());
-    growing.removeIf(vip -> !before.containsKey(vip) || before.get(vip).equals(packets.get(vip)));
+    for (DataPlane.ServiceCounters service : open.counters(services.keySet())) {
+      long count = service.counters().inPackets();
+      packets.put(service.key(), count);
+      if (before.getOrDefault(service.key(), count) != count) {
+        growing.addAll(services.getOrDefault(service.key(), Set.of()));
+      }
+    }
+    growing.retainAll(vips);
     return growing;
   }
 
-  /** Returns the traced address, or null if it has had no packet from outside this host. */
+  /**
+   * Looks for a packet that came from a card, and ends the trace when it has a result. Returns the
+   * address of which all packets were seen, or null.
+   */
   private @Nullable InetAddress readTrace(
-      DataPlane open, Set<Integer> cards, Map<InetAddress, String> senders) {
-    PacketTraceBatch batch = open.trace(filter, lastSequence);
+      DataPlane open, Set<Integer> cards, Set<InetAddress> busy) {
+    InetAddress vip = traced;
+    Watch watch = vip == null ? null : watches.get(vip);
+    if (vip == null || watch == null) {
+      traced = null;
+      return null;
+    }
+    PacketTraceBatch batch = open.trace(filterOf(vip), lastSequence);
     lastSequence = batch.lastSequence();
-    boolean local = false;
-    for (PacketTraceBatch.Packet packet : batch.packets()) {
-      ServiceTable.Prefix vip = filter.host();
-      if (vip == null || !vip.contains(packet.destination()) || packet.real() == null) {
-        continue;
-      }
-      if (cards.contains(packet.ifindex()) && packet.frame() != null) {
-        byte[] mac = new byte[6];
-        packet.frame().bytes().get(SOURCE_MAC, mac);
-        senders.put(packet.destination(), MacAddress.of(mac).toString());
-        return packet.destination();
-      }
-      local = true;
+    String sender =
+        batch.packets().stream()
+            .filter(p -> p.destination().equals(vip) && p.real() != null)
+            .filter(p -> cards.contains(p.ifindex()))
+            .flatMap(p -> Stream.ofNullable(p.frame()))
+            .map(XdpArrivalReader::senderOf)
+            .findFirst()
+            .orElse(null);
+    boolean grew = busy.contains(vip);
+    if (grew) {
+      watch.sender = sender;
+      traceEnd = Math.min(traceEnd, reading + (sender == null ? LOCAL_READINGS : 0));
     }
-    if (local) {
-      traceReadingsLeft = 0;
-      pauseReadingsLeft = PAUSE_READINGS;
+    if (reading >= traceEnd) {
+      watch.nextTrace = reading + (grew ? TRACE_READINGS : 0);
+      traced = null;
     }
-    return null;
+    return batch.missed() == 0 ? vip : null;
+  }
+
+  private static String senderOf(PacketTraceBatch.Frame frame) {
+    byte[] mac = new byte[6];
+    frame.bytes().get(SOURCE_MAC, mac);
+    return MacAddress.of(mac).toString();
   }
 }

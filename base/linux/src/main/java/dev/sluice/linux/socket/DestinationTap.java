@@ -27,7 +27,7 @@ import java.util.List;
  */
 public final class DestinationTap implements AutoCloseable {
   /** The number of addresses whose filter fits the memory that older kernels give a socket. */
-  private static final int MAX_ADDRESSES = 400;
+  public static final int MAX_ADDRESSES = 400;
 
   private static final int SOL_PACKET = 263;
   private static final int PACKET_IGNORE_OUTGOING = 23;
@@ -60,6 +60,7 @@ public final class DestinationTap implements AutoCloseable {
   private static final Instruction ACCEPT = new Instruction(RETURN, 0, 0, HEADER_BYTES);
 
   private final int fd;
+  private int seenDrops;
 
   /** One sampled frame. */
   public record Frame(InetAddress destination, MacAddress sender) {}
@@ -97,7 +98,7 @@ public final class DestinationTap implements AutoCloseable {
 
   /**
    * Sets the destinations to sample, and the senders to ignore. Of an IPv6 address, only the last
-   * 32 bits are compared. With very many destinations, all frames of their family are sampled.
+   * 32 bits are compared.
    */
   public void select(Collection<InetAddress> destinations, Collection<MacAddress> ignored) {
     List<Instruction> program = new ArrayList<>();
@@ -135,7 +136,7 @@ public final class DestinationTap implements AutoCloseable {
 
   private static void appendFamily(
       List<Instruction> program, int etherType, int offset, List<Integer> keys) {
-    List<Instruction> search = keys.size() > MAX_ADDRESSES ? List.of(ACCEPT) : search(keys);
+    List<Instruction> search = search(keys);
     program.add(new Instruction(JUMP_EQUAL, 1, 0, etherType));
     program.add(new Instruction(JUMP, 0, 0, 1 + search.size()));
     program.add(new Instruction(LOAD_WORD, 0, 0, offset));
@@ -187,6 +188,13 @@ public final class DestinationTap implements AutoCloseable {
       }
     }
     return frames.stream().distinct().toList();
+  }
+
+  /** Returns whether frames have not fitted into the buffer since the last call. */
+  public boolean hasOverflowed() {
+    int before = seenDrops;
+    seenDrops = SocketSyscalls.drops(fd);
+    return seenDrops != before;
   }
 
   /** Closes the socket, which blocks until no CPU is delivering a frame to it. */

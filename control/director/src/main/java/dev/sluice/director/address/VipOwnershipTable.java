@@ -263,24 +263,21 @@ public final class VipOwnershipTable {
     return snapshot != null && snapshot.owned().contains(address);
   }
 
-  /**
-   * Returns the VIPs for which this host is a real server that the operator has prepared. No {@code
-   * director} line then shows which frames the master has forwarded.
-   */
-  public Set<InetAddress> vipsOfUnlistedLocalServers(ServiceTable table) {
+  /** Returns the VIPs whose packets another director may forward to a server on this host. */
+  public Set<InetAddress> vipsOfLocalServers(ServiceTable table) {
     HostAddresses snapshot = hostAddresses;
     if (snapshot == null) {
       return Set.of();
     }
-    return Stream.concat(
-            owners.byAddress().keySet().stream()
-                .filter(vip -> snapshot.local().contains(vip) && !owners.onLoopback().contains(vip))
-                .filter(vip -> !snapshot.owned().contains(vip)),
-            table.services().stream()
-                .filter(service -> hasDirectLocalServer(service, snapshot))
-                .flatMap(service -> addressesOf(service.key()).stream()))
-        .filter(vip -> !localServerVips.contains(vip))
-        .collect(Collectors.toSet());
+    Set<InetAddress> vips = new HashSet<>(localServerVips);
+    owners.byAddress().keySet().stream()
+        .filter(vip -> snapshot.local().contains(vip) && !owners.onLoopback().contains(vip))
+        .filter(vip -> !snapshot.owned().contains(vip))
+        .forEach(vips::add);
+    table.services().stream()
+        .filter(service -> hasDirectLocalServer(service, snapshot))
+        .forEach(service -> vips.addAll(addressesOf(service.key())));
+    return vips;
   }
 
   private static boolean hasDirectLocalServer(ServiceTable.Service service, HostAddresses host) {

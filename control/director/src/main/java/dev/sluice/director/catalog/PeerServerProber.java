@@ -21,6 +21,7 @@ import dev.sluice.sync.SyncSnapshot.Peer;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -50,10 +51,14 @@ public final class PeerServerProber {
    */
   private static final long FILTERED_NANOS = 10 * ClockReading.SECOND;
 
+  /** A probe that has never had an answer may be filtered, and no boot takes this long. */
+  private static final long UNPROVEN_SILENCE_NANOS = 300 * ClockReading.SECOND;
+
+  /** The answers must fit into a socket's buffer. */
+  private static final int MAX_BATCH = 64;
+
   private static final ServerPauseReason SILENT =
-      new ServerPauseReason(
-          "it has not answered for the VIP, which sluice on that director adds when it starts",
-          /* unreachable= */ true);
+      new ServerPauseReason(ServerPauseReason.NEVER_ANSWERED.evidence(), /* unreachable= */ true);
 
   private final ServiceCatalog catalog;
   private final ServiceReconciler services;
@@ -64,8 +69,9 @@ public final class PeerServerProber {
   private @Nullable ServicePlan seenPlan;
   private Set<InetAddress> seenAddresses = Set.of();
   private List<State> probing = List.of();
-  private final Set<PoolServer> journaled = new LinkedHashSet<>();
+  private Set<PoolServer> journaled = Set.of();
   private long seenTableVersion = -1;
+  private @Nullable ServicePlan updatedPlan;
   private boolean ticked;
   private boolean dirty;
 
@@ -75,7 +81,7 @@ public final class PeerServerProber {
 
   /** What is known about one VIP at one server. */
   private static final class State {
-    final VipProbe probe;
+    VipProbe probe;
     final Map<VirtualServer.Key, Set<RealKey>> serversByPool = new HashMap<>();
 
     /** The pools in which the server has to answer before it gets new clients. */
@@ -91,12 +97,19 @@ public final class PeerServerProber {
     boolean waited;
 
     long dueNanos = Long.MIN_VALUE;
+    long probedNanos = Long.MIN_VALUE;
 
-    /** Since when probes have had no answer although the peer is connected. */
+    /** Since when probes have had no answer, while the link has stayed as it is. */
     long silentSinceNanos = ClockReading.NEVER;
 
     State(VipProbe probe) {
       this.probe = probe;
+    }
+
+    ServerPauseReason pauseReason() {
+      return !silent
+          ? ServerPauseReason.UNPROBED
+          : everAnswered ? SILENT : ServerPauseReason.NEVER_ANSWERED;
     }
 
     void onLink(boolean up) {
@@ -112,13 +125,16 @@ public final class PeerServerProber {
     void onResult(VipProbe.Result result, long now) {
       boolean answered = result == VipProbe.Result.ACCEPTED || result == VipProbe.Result.REFUSED;
       everAnswered |= answered;
-      silent = !answered;
+      silent = result == VipProbe.Result.SILENT;
+      probedNanos = now;
       if (answered || result == VipProbe.Result.ROUTED) {
         suspectPools.clear();
         silentSinceNanos = ClockReading.NEVER;
         filtered = false;
       } else if (!connected) {
-        suspectPools.addAll(serversByPool.keySet());
+        suspectPools.addAll(silent ? serversByPool.keySet() : Set.of());
+        silentSinceNanos = Math.min(silentSinceNanos, now);
+        filtered |= (!everAnswered || !silent) && now - silentSinceNanos >= UNPROVEN_SILENCE_NANOS;
       } else if (probedWhileConnected) {
         silentSinceNanos = Math.min(silentSinceNanos, now);
         filtered |= !everAnswered || now - silentSinceNanos >= FILTERED_NANOS;
@@ -141,6 +157,11 @@ public final class PeerServerProber {
     ticked = true;
   }
 
+  /** Discards the cached results, so that the next round computes them from the inputs. */
+  public void recompute() {
+    dirty = true;
+  }
+
   /** Handles the results of the running probes. */
   public void on(DirectorInput.VipsProbed probed, ClockReading now) {
     for (int i = 0; i < probing.size(); i++) {
@@ -155,7 +176,9 @@ public final class PeerServerProber {
   public void reconcile(ClockReading now) {
     Map<InetAddress, Boolean> connected = new HashMap<>();
     for (Peer peer : peers.electionPeers()) {
-      services.addressesOf(peer).forEach(a -> connected.put(a, peer.summary() != null));
+      // A peer that refuses the link, for example because of another key, has a running daemon.
+      boolean runs = peer.summary() != null || (peer.absence() != null && peer.absence().refused());
+      services.addressesOf(peer).forEach(address -> connected.put(address, runs));
     }
     // Reading all servers takes long, so a series of changes does it once a second.
     if (!connected.keySet().equals(seenAddresses) || (ticked && catalog.plan() != seenPlan)) {
@@ -170,7 +193,11 @@ public final class PeerServerProber {
         dirty = true;
       }
     });
-    if (dirty || ticked || seenTableVersion != catalog.tableVersion()) {
+    if (dirty
+        || ticked
+        || seenTableVersion != catalog.tableVersion()
+        || updatedPlan != catalog.plan()) {
+      updatedPlan = catalog.plan();
       update(now.nanos());
       seenTableVersion = catalog.tableVersion();
     }
@@ -180,7 +207,7 @@ public final class PeerServerProber {
 
   private void update(long now) {
     Map<VirtualServer.Key, Set<RealKey>> serving = new HashMap<>();
-    Map<VirtualServer.Key, Set<RealKey>> suspects = new HashMap<>();
+    Map<VirtualServer.Key, Map<RealKey, ServerPauseReason>> withheld = new HashMap<>();
     List<State> due = new ArrayList<>();
     for (State state : targets.values()) {
       boolean inService = false;
@@ -193,38 +220,54 @@ public final class PeerServerProber {
           inService = true;
           if (state.suspectPools.contains(pool.getKey()) && !state.filtered) {
             waits = true;
-            suspects.computeIfAbsent(pool.getKey(), _ -> new HashSet<>()).addAll(pool.getValue());
+            ServerPauseReason reason = state.pauseReason();
+            var servers = withheld.computeIfAbsent(pool.getKey(), _ -> new HashMap<>());
+            pool.getValue()
+                .forEach(s ->
+                    servers.merge(
+                        s, reason, (a, b) -> b.equals(ServerPauseReason.UNPROBED) ? a : b));
           }
         }
       }
       boolean returned = waits && !state.waited;
       state.waited = waits;
+      // A machine that stays off for long has not used up the time of its boot.
+      state.silentSinceNanos = inService ? state.silentSinceNanos : ClockReading.NEVER;
       if (inService
           && (returned || now >= state.dueNanos || (ticked && (waits || !state.connected)))) {
         due.add(state);
       }
     }
     if (probing.isEmpty() && !due.isEmpty()) {
-      probing = due;
-      due.forEach(state -> state.probedWhileConnected = state.connected);
-      out.add(new DirectorEffect.ProbeVips(due.stream().map(state -> state.probe).toList()));
+      probing =
+          due.stream()
+              .sorted(Comparator.comparingLong(s -> s.probedNanos))
+              .limit(MAX_BATCH)
+              .toList();
+      probing.forEach(state -> state.probedWhileConnected = state.connected);
+      out.add(new DirectorEffect.ProbeVips(probing.stream().map(state -> state.probe).toList()));
     }
-    Map<VirtualServer.Key, Map<RealKey, ServerPauseReason>> withheld = new HashMap<>();
-    suspects.forEach((pool, servers) -> {
-      // The last servers of a pool stay, because the probe may be wrong.
-      if (!servers.containsAll(serving.getOrDefault(pool, Set.of()))) {
-        withheld.put(pool, servers.stream().collect(Collectors.toMap(s -> s, _ -> SILENT)));
-      }
-    });
+    // The last servers of a pool stay, because the probe may be wrong.
+    withheld
+        .entrySet()
+        .removeIf(pool ->
+            pool.getValue().keySet().containsAll(serving.getOrDefault(pool.getKey(), Set.of()))
+                || !catalog.canWithhold(pool.getKey()));
     catalog.setWithheld(withheld);
     journal(withheld);
   }
 
   /** A server that only waits a moment for its first answer is not worth an event. */
   private void journal(Map<VirtualServer.Key, Map<RealKey, ServerPauseReason>> withheld) {
-    for (PoolServer one : List.copyOf(journaled)) {
-      if (!withheld.getOrDefault(one.pool, Map.of()).containsKey(one.server)) {
-        journaled.remove(one);
+    Set<PoolServer> silent = new LinkedHashSet<>();
+    withheld.forEach((pool, servers) ->
+        servers.forEach((server, reason) -> {
+          if (!reason.equals(ServerPauseReason.UNPROBED)) {
+            silent.add(new PoolServer(pool, server));
+          }
+        }));
+    for (PoolServer one : journaled) {
+      if (!silent.contains(one)) {
         out.addEvent(
             new JournalEvent.RealResumed(
                 one.pool,
@@ -233,22 +276,14 @@ public final class PeerServerProber {
                 catalog.names().of(one.pool, one.server)));
       }
     }
-    Set<InetAddress> silent = new HashSet<>();
-    targets.forEach((target, state) -> {
-      if (state.silent) {
-        silent.add(target.server);
+    for (PoolServer one : silent) {
+      if (!journaled.contains(one)) {
+        out.addEvent(
+            new JournalEvent.RealPaused(
+                one.pool, one.server, SILENT.evidence(), catalog.names().of(one.pool, one.server)));
       }
-    });
-    withheld.forEach((pool, servers) ->
-        servers.keySet().stream()
-            .filter(server -> silent.contains(server.address()))
-            .forEach(server -> {
-              if (journaled.add(new PoolServer(pool, server))) {
-                out.addEvent(
-                    new JournalEvent.RealPaused(
-                        pool, server, SILENT.evidence(), catalog.names().of(pool, server)));
-              }
-            }));
+    }
+    journaled = silent;
   }
 
   private void findTargets() {
@@ -282,7 +317,9 @@ public final class PeerServerProber {
 
   private static State stateOf(Target target, int port, @Nullable State known) {
     var probe = new VipProbe(Addresses.text(target.server), Addresses.text(target.vip), port, null);
-    return known != null && known.probe.equals(probe) ? known : new State(probe);
+    State state = known == null ? new State(probe) : known;
+    state.probe = probe;
+    return state;
   }
 
   /** Returns the servers that would get new clients if none were withheld. */

@@ -7,13 +7,24 @@ import dev.sluice.lvs.ServiceTable.Exclusion;
 /**
  * The reason why a real server is paused. A paused server is suspected of having failed: it gets no
  * new clients, but its health check has not marked it down yet. {@link ServerPauseManager} and
- * {@link RefusedDatagramMonitor} create pauses.
+ * {@link RefusedDatagramMonitor} create pauses, and so does {@link PeerServerProber}.
  *
  * @param evidence the failure that was observed, as a message for the operator
  * @param unreachable whether a check got no response from the server, or found the service's port
  *     closed
  */
 public record ServerPauseReason(String evidence, boolean unreachable) {
+  /** A firewall may drop the probes of the VIP, so persistent clients stay with the server. */
+  static final ServerPauseReason NEVER_ANSWERED =
+      new ServerPauseReason(
+          "it does not answer for the VIP: sluice on that director has yet to add the VIP, or a"
+              + " firewall drops the probes",
+          /* unreachable= */ false);
+
+  /** The server only waits for its first probe, so its persistent clients stay with it, too. */
+  static final ServerPauseReason UNPROBED =
+      new ServerPauseReason("it has yet to answer for the VIP", /* unreachable= */ false);
+
   /**
    * Returns the server's entry in the data plane's table with this pause applied.
    *
@@ -22,6 +33,9 @@ public record ServerPauseReason(String evidence, boolean unreachable) {
    * server keeps its handshakes, because a slow client may be about to receive its SYN-ACK.
    */
   ServiceTable.Real applyTo(ServiceTable.Real real, Protocol protocol) {
+    if (equals(UNPROBED) || equals(NEVER_ANSWERED)) {
+      return real.withExclusion(real.exclusion()); // only the weight becomes 0
+    }
     if (protocol == Protocol.UDP) {
       return real.exclusion() == Exclusion.NONE ? real.withExclusion(Exclusion.DRAINED) : real;
     }

@@ -181,6 +181,12 @@ public final class ServiceCatalog {
     return paused.getOrDefault(pool, Map.of()).containsKey(server);
   }
 
+  /** Returns false if IPVS would drop the clients that it hashes to a server with weight 0. */
+  boolean canWithhold(VirtualServer.Key key) {
+    ServicePool pool = pools.get(key);
+    return pool != null && !(loader.behindFirewall() && hashesToWeightZero(pool.desiredService()));
+  }
+
   void setWithheld(Map<VirtualServer.Key, Map<RealKey, ServerPauseReason>> servers) {
     tableVersion += servers.equals(withheld) ? 0 : 1;
     withheld = servers;
@@ -231,9 +237,12 @@ public final class ServiceCatalog {
    * switch against that, and it applies to the persistent clients of all services.
    */
   private static boolean ignoresWeightZero(ServiceTable.Service s) {
+    return s.persistence().timeoutSeconds() > 0 || hashesToWeightZero(s);
+  }
+
+  private static boolean hashesToWeightZero(ServiceTable.Service s) {
     String scheduler = s.scheduling().name();
-    return s.persistence().timeoutSeconds() > 0
-        || scheduler.equals("dh")
+    return scheduler.equals("dh")
         || (!s.scheduling().fallback() && (scheduler.equals("sh") || scheduler.equals("mh")));
   }
 

@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -71,7 +72,7 @@ public final class ClientArrivalMonitor {
 
   private ReadArrivals lastRead = ReadArrivals.NONE;
   private final Map<InetAddress, Watch> watches = new LinkedHashMap<>();
-  private Set<InetAddress> unwatchable = Set.of();
+  private Set<InetAddress> servedHere = Set.of();
   private long seenServicesVersion = -1;
   private long seenRoleChanges = -1;
   private boolean due;
@@ -81,6 +82,14 @@ public final class ClientArrivalMonitor {
   private final Map<InetAddress, Long> firstServedNanos = new LinkedHashMap<>();
 
   private List<Misdirected> misdirected = List.of();
+
+  /**
+   * What each peer has reported for the addresses of this master. The report of a peer that goes
+   * down stays until the sender's frames arrive here, because that is when its clients fail.
+   */
+  private final Map<InetAddress, PeerClients> atPeers = new LinkedHashMap<>();
+
+  private record PeerClients(String label, boolean connected, List<Misdirected> misdirected) {}
 
   /** What is known about the clients of one address that another director should serve. */
   private static final class Watch {
@@ -95,6 +104,9 @@ public final class ClientArrivalMonitor {
     long firstMisdirectedNanos = ClockReading.NEVER;
     long lastMisdirectedNanos;
 
+    /** The recent time between misdirected clients. Silence proves less where they are rare. */
+    long gapNanos;
+
     Watch(long now) {
       entitledNanos = now;
       busyNanos = now;
@@ -104,9 +116,16 @@ public final class ClientArrivalMonitor {
       sender = mac;
       busyNanos = now;
       if (now - entitledNanos > GRACE_NANOS) {
-        firstMisdirectedNanos = isWithin(EPISODE_NANOS, now) ? firstMisdirectedNanos : now;
+        boolean goesOn = isWithin(EPISODE_NANOS, now);
+        firstMisdirectedNanos = goesOn ? firstMisdirectedNanos : now;
+        gapNanos = goesOn ? Math.max(now - lastMisdirectedNanos, gapNanos / 2) : 0;
         lastMisdirectedNanos = now;
       }
+    }
+
+    /** Returns the given time, or a longer one if the clients have been coming seldom. */
+    long stretch(long nanos) {
+      return Math.max(nanos, gapNanos < QUIET_NANOS ? 0 : Math.min(2 * gapNanos, EPISODE_NANOS));
     }
 
     boolean isWithin(long nanos, long now) {
@@ -142,11 +161,38 @@ public final class ClientArrivalMonitor {
     }
     due = false;
     seenRoleChanges = addresses.roleChanges();
+    updatePeerReports();
     ReadArrivals next = nextRead();
     if (!next.equals(ReadArrivals.NONE) || !lastRead.equals(ReadArrivals.NONE)) {
       lastRead = next;
       out.add(next);
     }
+  }
+
+  private void updatePeerReports() {
+    atPeers.keySet().retainAll(peers.electionPeers().stream().map(Peer::address).toList());
+    for (Peer peer : peers.electionPeers()) {
+      DirectorSummary summary = peer.summary();
+      PeerClients known = atPeers.get(peer.address());
+      List<Misdirected> reported =
+          summary != null
+              ? summary.arrivals().misdirected()
+              : known == null ? List.of() : known.misdirected;
+      atPeers.put(
+          peer.address(),
+          new PeerClients(
+              peer.label(),
+              summary != null,
+              reported.stream().filter(one -> addresses.isMasterOf(one.address())).toList()));
+    }
+  }
+
+  /** Returns the addresses of this master whose clients go, or last went, to a peer. */
+  Set<InetAddress> misdirectedToPeers() {
+    return atPeers.values().stream()
+        .flatMap(peer -> peer.misdirected.stream())
+        .map(Misdirected::address)
+        .collect(Collectors.toSet());
   }
 
   private ReadArrivals nextRead() {
@@ -166,13 +212,15 @@ public final class ClientArrivalMonitor {
             }
           });
     }
-    if (!absent.isEmpty() && seenServicesVersion != services.version()) {
-      seenServicesVersion = services.version();
-      unwatchable = addresses.vipsOfUnlistedLocalServers(services.activeTable());
-    }
-    absent.keySet().removeAll(unwatchable);
+    atPeers.values().stream()
+        .filter(peer -> !peer.connected)
+        .forEach(peer -> peer.misdirected.forEach(one -> own.add(one.address())));
     if (absent.isEmpty() && own.isEmpty()) {
       return ReadArrivals.NONE;
+    }
+    if (seenServicesVersion != services.version()) {
+      seenServicesVersion = services.version();
+      servedHere = addresses.vipsOfLocalServers(services.activeTable());
     }
     Set<InetAddress> directors = new HashSet<>();
     peers.electionPeers().forEach(peer -> directors.add(peer.address()));
@@ -180,7 +228,7 @@ public final class ClientArrivalMonitor {
         .filter(instance -> instance.state() != VrrpState.MASTER)
         .flatMap(instance -> Stream.ofNullable(instance.master()))
         .forEach(directors::add);
-    return new ReadArrivals(absent, own, directors);
+    return new ReadArrivals(absent, own, servedHere, directors);
   }
 
   /**
@@ -189,7 +237,7 @@ public final class ClientArrivalMonitor {
    */
   private static String deviceOf(VirtualAddress line, VrrpInstance instance) {
     String device = line.device();
-    return device == null || device.equals("lo") || device.equals(instance.ownDevice())
+    return device == null || device.equals(instance.ownDevice())
         ? Objects.requireNonNullElse(instance.interfaceName(), "")
         : device;
   }
@@ -210,13 +258,26 @@ public final class ClientArrivalMonitor {
       if (sender != null) {
         watch.onClient(sender, now);
       }
-      if (watch.isWithin(REPORT_NANOS, now) && found.size() < ClientArrivalReport.MAX_ADDRESSES) {
+      if (watch.isWithin(watch.stretch(REPORT_NANOS), now)
+          && found.size() < ClientArrivalReport.MAX_ADDRESSES) {
         boolean lasting = watch.lastMisdirectedNanos - watch.firstMisdirectedNanos >= LASTING_NANOS;
         found.add(new Misdirected(address, watch.sender, lasting));
       }
     }
     misdirected = found;
+    atPeers.replaceAll((_, peer) ->
+        peer.connected
+            ? peer
+            : new PeerClients(
+                peer.label,
+                false,
+                peer.misdirected.stream().filter(one -> !hasFollowed(one, seen)).toList()));
     updateSeniority(seen.senders().keySet(), now);
+  }
+
+  private static boolean hasFollowed(Misdirected one, DirectorInput.Arrivals seen) {
+    String sender = seen.senders().get(one.address());
+    return sender != null && (sender.isEmpty() || sender.equals(one.sender()));
   }
 
   private void updateSeniority(Set<InetAddress> withClients, long now) {
@@ -243,24 +304,15 @@ public final class ClientArrivalMonitor {
         .map(Instance::name)
         .forEach(name -> waitingFor.add("this director is MASTER of " + name + " again"));
     boolean futile = !waitingFor.isEmpty();
-    watches.forEach((address, watch) -> {
+    for (InetAddress address : lastRead.absent().keySet()) {
+      Watch watch = watches.getOrDefault(address, new Watch(readAtNanos));
       // The ticks come a little late, by different amounts.
-      if (readAtNanos - watch.busyNanos < QUIET_NANOS - ClockReading.SECOND / 100) {
+      if (readAtNanos - watch.busyNanos < watch.stretch(QUIET_NANOS) - ClockReading.SECOND / 100) {
         waitingFor.add(describeWait(Addresses.text(address), watch));
       }
-    });
-    List<String> notes =
-        unwatchable.stream()
-            .filter(address -> !addresses.owners().of(address).isEmpty())
-            .map(address ->
-                "whether clients of "
-                    + Addresses.text(address)
-                    + " still arrive here is unknown, because the master also sends packets to this"
-                    + " machine's server; a cluster block tells them apart")
-            .sorted()
-            .toList();
+    }
     return new ServerWaitAnswer(
-        waitingFor.isEmpty(), futile, 0, 0, waitingFor.stream().distinct().toList(), notes);
+        waitingFor.isEmpty(), futile, 0, 0, waitingFor.stream().distinct().toList(), List.of());
   }
 
   private static String describeWait(String address, Watch watch) {
@@ -277,24 +329,25 @@ public final class ClientArrivalMonitor {
     List<Problem> all = new ArrayList<>();
     misdirected.stream()
         .filter(Misdirected::lasting)
-        .forEach(one -> all.add(problem(one, "this director")));
-    for (Peer peer : peers.electionPeers()) {
-      DirectorSummary summary = peer.summary();
-      if (summary != null) {
-        summary.arrivals().misdirected().stream()
-            .filter(one -> one.lasting() && addresses.isMasterOf(one.address()))
-            .forEach(one -> all.add(problem(one, peer.label())));
-      }
+        .forEach(one -> all.add(problem(one, "keep arriving at this director")));
+    for (PeerClients peer : atPeers.values()) {
+      String arrival =
+          peer.connected
+              ? "keep arriving at " + peer.label
+              : "may still go to the unreachable " + peer.label;
+      peer.misdirected.stream()
+          .filter(Misdirected::lasting)
+          .forEach(one -> all.add(problem(one, arrival)));
     }
     return all;
   }
 
-  private static Problem problem(Misdirected one, String director) {
+  private static Problem problem(Misdirected one, String arrival) {
     return ProblemCode.CLIENTS_MISDIRECTED.of(
         Subject.address(one.address()),
-        ("clients of %s keep arriving at %s, which does not have that address. Their frames come"
+        ("clients of %s %s, which does not have that address. Their frames come"
                 + " from the MAC address %s, which probably ignores gratuitous ARP, or has a static"
                 + " ARP entry or a route to that director")
-            .formatted(Addresses.text(one.address()), director, one.sender()));
+            .formatted(Addresses.text(one.address()), arrival, one.sender()));
   }
 }

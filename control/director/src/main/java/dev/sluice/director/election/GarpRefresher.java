@@ -6,7 +6,6 @@ import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.port.ClockReading;
 import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.EffectOutbox;
-import dev.sluice.sync.ClientArrivalReport.Misdirected;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
 import dev.sluice.sync.SyncSnapshot.Peer;
@@ -19,7 +18,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -46,6 +44,7 @@ public final class GarpRefresher {
   private static final long AFTER_MOVE_NANOS = 60 * ClockReading.SECOND;
 
   private final PlaneLoader loader;
+  private final ClientArrivalMonitor arrivals;
   private final PeerTracker peers;
   private final VrrpController instances;
   private final EffectOutbox out;
@@ -68,8 +67,13 @@ public final class GarpRefresher {
   private record Repeat(long dueNanos, long intervalNanos) {}
 
   public GarpRefresher(
-      PlaneLoader loader, PeerTracker peers, VrrpController instances, EffectOutbox out) {
+      PlaneLoader loader,
+      ClientArrivalMonitor arrivals,
+      PeerTracker peers,
+      VrrpController instances,
+      EffectOutbox out) {
     this.loader = loader;
+    this.arrivals = arrivals;
     this.peers = peers;
     this.instances = instances;
     this.out = out;
@@ -93,12 +97,7 @@ public final class GarpRefresher {
   }
 
   private void repeat(long now) {
-    Set<InetAddress> misdirected =
-        peers.electionPeers().stream()
-            .flatMap(peer -> Stream.ofNullable(peer.summary()))
-            .flatMap(summary -> summary.arrivals().misdirected().stream())
-            .map(Misdirected::address)
-            .collect(Collectors.toSet());
+    Set<InetAddress> misdirected = arrivals.misdirectedToPeers();
     recordMoves(now);
     List<String> names =
         soleMasters()

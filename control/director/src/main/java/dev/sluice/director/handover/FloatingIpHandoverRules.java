@@ -77,12 +77,13 @@ public final class FloatingIpHandoverRules {
   }
 
   /**
-   * Returns why this director could not take a floating address from the group's master, or null if
-   * it has the master's blocks. An address that no instance lists may belong to any group.
+   * Returns why this director could not take a floating address from the group's master, or as its
+   * master from a peer, or null if it has their blocks. An address that no instance lists may
+   * belong to any group.
    */
   static @Nullable Diagnosis missingBlock(HandoverContext context, VrrpFailoverGroup group) {
     return context.peers().electionPeers().stream()
-        .filter(group::isMasteredBy)
+        .filter(peer -> group.hasMaster() || group.isMasteredBy(peer))
         .flatMap(context.floating()::addressesOnlyAt)
         .filter(address ->
             group.addresses().contains(address)
@@ -92,7 +93,7 @@ public final class FloatingIpHandoverRules {
         .map(address ->
             new Diagnosis(
                 "this director has no floating_address block for " + address,
-                "copy the master's block into this director's file, and run 'sluice reload'"))
+                "copy the peer's block into this director's file, and run 'sluice reload'"))
         .orElse(null);
   }
 
@@ -201,7 +202,15 @@ public final class FloatingIpHandoverRules {
             : context.groups()) {
       Diagnosis missing = missingBlock(context, group);
       Diagnosis fault = missing != null ? missing : floatingAddresses(group).providerFailure();
-      if (fault != null && group.members().stream().anyMatch(context.instances()::wouldPreempt)) {
+      if (missing != null && group.hasMaster()) {
+        problems.add(
+            ProblemCode.FLOATING_NOT_MOVED
+                .of(
+                    Subject.of(Subject.Kind.INSTANCE, group.first().name()),
+                    missing.prefixed(String.join(", ", group.names()) + " is MASTER, but "))
+                .criticalIf(false));
+      } else if (fault != null
+          && group.members().stream().anyMatch(context.instances()::wouldPreempt)) {
         problems.add(
             ProblemCode.DIRECTOR_UNFIT.of(
                 Subject.of(Subject.Kind.INSTANCE, group.first().name()),

@@ -99,13 +99,20 @@ public sealed interface DirectorEffect {
    * @param absent the addresses that another director should serve, each with its interface, or
    *     with an empty string for any interface
    * @param own addresses that this director serves, on any interface
-   * @param directors the addresses of the other directors, whose frames do not count
+   * @param servedHere those of these addresses whose real server is this host, so that the other
+   *     directors' frames do not count. Some clouds give all neighbors the same MAC address, so no
+   *     sender is ignored for other addresses
+   * @param directors the addresses of the other directors
    */
   record ReadArrivals(
-      Map<InetAddress, String> absent, Set<InetAddress> own, Set<InetAddress> directors)
+      Map<InetAddress, String> absent,
+      Set<InetAddress> own,
+      Set<InetAddress> servedHere,
+      Set<InetAddress> directors)
       implements Immediate {
     /** Ends all watches. */
-    public static final ReadArrivals NONE = new ReadArrivals(Map.of(), Set.of(), Set.of());
+    public static final ReadArrivals NONE =
+        new ReadArrivals(Map.of(), Set.of(), Set.of(), Set.of());
   }
 
   /**

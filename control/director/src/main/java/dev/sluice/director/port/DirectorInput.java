@@ -289,7 +289,8 @@ public sealed interface DirectorInput {
   /**
    * The result of {@link DirectorEffect.ReadArrivals}.
    *
-   * @param senders the addresses that have had packets, each with the source MAC address of one
+   * @param senders the addresses that have had packets, each with the source MAC address of one,
+   *     which is empty if XDP has forwarded the packets of a master
    * @param unknown the addresses that may have had packets, each with the reason for the doubt
    */
   record Arrivals(Map<InetAddress, String> senders, Map<InetAddress, String> unknown)

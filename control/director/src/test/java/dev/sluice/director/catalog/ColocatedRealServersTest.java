@@ -253,6 +253,11 @@ class ColocatedRealServersTest {
     assertThat(exclusions()).doesNotContain(Exclusion.PAUSED);
 
     director.check(true, ONE);
+    director.change(ServiceChange.of(ServiceChange.Operation.DRAIN, null, "192.0.2.21"));
+    assertThat(withClients()).as("after a drain of the other").containsExactly(TWO);
+
+    director.change(ServiceChange.of(ServiceChange.Operation.UNDRAIN, null, "192.0.2.21"));
+    director.check(true, ONE);
     director.vipAnswer = VipProbe.Result.REFUSED;
     director.pass(1_000);
     assertThat(exclusions()).containsOnly(Exclusion.NONE);
@@ -281,10 +286,23 @@ class ColocatedRealServersTest {
     director.peers = List.of(absentPeer(STOPPED));
     configure(PAIR + service());
     director.check(true, ONE, TWO);
-    assertThat(exclusions()).containsExactly(Exclusion.NONE, Exclusion.PAUSED);
+    assertThat(withClients()).containsExactly(ONE);
+    assertThat(exclusions()).as("persistent clients stay").containsOnly(Exclusion.NONE);
 
     director.hear(connectedPeer());
-    assertThat(exclusions()).containsOnly(Exclusion.NONE);
+    assertThat(withClients()).containsExactlyInAnyOrder(ONE, TWO);
+  }
+
+  @Test
+  void aProbeThatHasNeverHadAnAnswerWithholdsForFiveMinutesOnly() {
+    director.vipAnswer = VipProbe.Result.SILENT;
+    director.peers = List.of(absentPeer(STOPPED));
+    configure(PAIR + service());
+    director.check(true, ONE, TWO);
+    director.pass(290_000);
+    assertThat(withClients()).containsExactly(ONE);
+    director.pass(20_000);
+    assertThat(withClients()).containsExactlyInAnyOrder(ONE, TWO);
   }
 
   @Test
@@ -297,7 +315,7 @@ class ColocatedRealServersTest {
 
     director.hear(absentPeer(STOPPED));
     director.pass(5_000);
-    assertThat(exclusions()).containsOnly(Exclusion.NONE);
+    assertThat(withClients()).containsExactlyInAnyOrder(ONE, TWO);
   }
 
   @Test

@@ -11,6 +11,7 @@ import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.director.testing.TestPair;
+import dev.sluice.sync.SyncSnapshot.Stage;
 import dev.sluice.vrrp.Seniority;
 import dev.sluice.vrrp.VrrpState;
 import java.util.ArrayList;
@@ -47,7 +48,7 @@ class ClientArrivalMonitorTest {
     pair.pass(5_000);
     pair.b.arrivals = Map.of(VIP, ROUTER);
 
-    assertThat(announcements(40)).containsExactly(2, 3, 5, 9, 17, 27, 37);
+    assertThat(announcements(40)).containsExactly(3, 4, 6, 10, 18, 28, 38);
     assertThat(problems(pair.b)).singleElement().asString().contains("this director", ROUTER);
     assertThat(problems(pair.a)).singleElement().asString().contains("lb2", ROUTER);
     assertThat(pair.a.all(DirectorEffect.MoveInstances.class)).isEmpty();
@@ -60,6 +61,22 @@ class ClientArrivalMonitorTest {
   }
 
   @Test
+  void theMasterGoesOnWhenThePeerIsDownUntilTheRouterHasFollowed() {
+    pair.b.arrivals = Map.of(VIP, ROUTER);
+    pair.pass(30_000);
+    pair.a.hear(TestDirector.peer(Stage.APART, null));
+    pair.a.forget();
+    pair.a.arrivals = Map.of(VIP, "another router");
+    pair.a.pass(60_000);
+    assertThat(pair.a.all(DirectorEffect.SendGratuitousArp.class)).hasSize(6);
+    assertThat(problems(pair.a)).singleElement().asString().contains("unreachable", ROUTER);
+
+    pair.a.arrivals = Map.of(VIP, ROUTER);
+    pair.a.pass(1_000);
+    assertThat(problems(pair.a)).isEmpty();
+  }
+
+  @Test
   void rareClientsAddUp() {
     pair.pass(5_000);
     for (int i = 0; i < 2; i++) {
@@ -68,7 +85,10 @@ class ClientArrivalMonitorTest {
       pair.b.arrivals = Map.of(VIP, ROUTER);
       pair.pass(1_000);
     }
+    pair.b.arrivals = Map.of();
+    pair.pass(20_000);
     assertThat(problems(pair.b)).hasSize(1);
+    assertThat(pair.b.view().directorWaitStatus().done()).isFalse();
   }
 
   @Test
@@ -90,7 +110,7 @@ class ClientArrivalMonitorTest {
   }
 
   @Test
-  void aWaitDoesNotSucceedWithoutAReading() {
+  void aWaitDoesNotSucceedInDoubt() {
     pair.pass(5_000);
     pair.b.give(new DirectorInput.Arrivals(Map.of(), Map.of(VIP, "no packet socket")));
     assertThat(pair.b.view().directorWaitStatus().waitingFor().getFirst())
@@ -108,12 +128,12 @@ class ClientArrivalMonitorTest {
   }
 
   @Test
-  void aServerThatTheOperatorHasPreparedIsNotWatchedAndTheWaitSaysSo() {
+  void theMastersFramesAreIgnoredOnlyForAServerOnThisHost() {
+    pair.pass(2_000);
+    assertThat(pair.b.last(DirectorEffect.ReadArrivals.class).servedHere()).isEmpty();
     pair.b.addresses = new HostAddresses(Set.of(), Set.of(VIP), Set.of());
-    pair.b.arrivals = Map.of(VIP, "the master");
-    pair.pass(30_000);
-    assertThat(problems(pair.b)).isEmpty();
-    assertThat(pair.b.view().directorWaitStatus().notes().getFirst()).contains("is unknown");
+    pair.pass(2_000);
+    assertThat(pair.b.last(DirectorEffect.ReadArrivals.class).servedHere()).containsExactly(VIP);
   }
 
   @Test

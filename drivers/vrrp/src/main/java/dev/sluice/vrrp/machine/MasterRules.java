@@ -433,7 +433,7 @@ final class MasterRules {
 
   /**
    * Returns the updated record of the conflict with this router, and counts the time spent with two
-   * masters. Starts a new record if the sender differs, or its last advert was long ago.
+   * masters. Starts a new record if this sender's last advert was long ago.
    */
   private OtherMaster trackOtherMaster(
       VrrpPhase.Master master, InetAddress source, long now, List<VrrpAction> out) {

@@ -1,7 +1,9 @@
 package dev.sluice.sim.invariant;
 
 import dev.sluice.api.maintenance.MoveResult;
+import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.HandoverCommand;
+import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sim.cluster.SimulatedHost;
 import dev.sluice.sim.scenario.Fault;
 import dev.sluice.sim.scenario.Fault.Kind;
@@ -85,6 +87,17 @@ public final class MachineInvariant extends AbstractChecker implements Simulatio
     require(
         drained == null || !drained.holds(vip) || !hasOtherMachine(),
         "the drained machine " + drained + " keeps the VIP");
+    for (SimulatedHost host : world.hosts()) {
+      DirectorView view = host.view();
+      if (view != null && canServe(host)) {
+        for (RealKey paused : view.pausedServers(layout.serviceAt(vip)).keySet()) {
+          SimulatedHost machine = world.hosts().get(layout.servers().indexOf(paused.address()));
+          require(
+              !machine.accepts(vip) || !world.network().reachesServer(host, paused.address()),
+              host + " withholds clients from " + machine + ", which accepts them");
+        }
+      }
+    }
   }
 
   @Override

@@ -34,11 +34,13 @@ final class RandomMachines {
           from,
           from + draft.between(5, 15));
     } else if (draft.chance(30)) {
-      // The checks may not notice the boot, and the server is up long before the daemon.
+      // The checks may not notice a boot, and the server is up long before the daemon.
       int machine = draft.director();
       long boot = from + draft.between(1, 15);
-      draft.put(Kind.POWER_CUT, machine, 0, from, boot);
-      draft.put(Kind.KILL, machine, 0, from, boot + draft.between(3, 20));
+      if (draft.chance(75)) {
+        draft.put(Kind.POWER_CUT, machine, 0, from, boot);
+      }
+      draft.put(Kind.KILL, machine, 0, from, boot + draft.between(3, 40));
       if (draft.chance(40)) {
         long restart = draft.between(0, 15) + from;
         draft.put(Kind.KILL, 1 - machine, 0, restart, restart + draft.between(0.2, 1));
