@@ -235,7 +235,7 @@ class ClusterPairTest {
       var _ =
           timers.submit(() -> {
             pair.b.awaitMaster("web", VIP);
-            return timers.schedule(() -> pinVip(pair.b), 5, TimeUnit.SECONDS);
+            var _ = timers.schedule(() -> pinVip(pair.b), 5, TimeUnit.SECONDS);
           });
       pair.a.runCommand("drain", "director", "--wait").orThrow();
       assertThat(pair.client.exec("ip", "neighbor", "show", VIP)).contains(macOf(pair.b.host()));
