@@ -175,6 +175,11 @@ public final class SyscallSweep {
       this.peer = peer;
     }
 
+    /** Returns whether this run only prepares the others, and may keep resources for them. */
+    public boolean isLearning() {
+      return learning;
+    }
+
     /** Begins a step of the life cycle. No fault begins in a step without a name. */
     public void step(@Nullable String name) {
       faults.step = name;

@@ -10,6 +10,7 @@ import dev.sluice.linux.testing.SyscallSweep;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.plane.xdp.attach.PinDirectory;
+import dev.sluice.plane.xdp.maps.PlanePrograms.Part;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -72,6 +73,10 @@ class PlaneSyscallSweepTest {
           plane.set(planes.open(Rig.options()));
         });
         applyAndExpect(run, "started", plane.get(), DIRECT);
+        if (run.isLearning()) {
+          // A start whose probe of the verifier fails loads these, and they stay for later runs.
+          run.perform(() -> plane.get().maps().programs().ensureLoaded(Part.portableParts()));
+        }
 
         run.step("reload");
         applyAndExpect(run, "reloaded", plane.get(), NAT);
