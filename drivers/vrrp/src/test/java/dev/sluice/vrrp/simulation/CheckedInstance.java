@@ -3,6 +3,7 @@ package dev.sluice.vrrp.simulation;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.machine.InstanceSettings;
 import java.net.InetAddress;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -72,13 +73,15 @@ final class CheckedInstance {
   /** Since when it is MASTER. */
   long masterSince;
 
-  /** The last one it met as MASTER who loses, or is made to wait; null: none in this period. */
-  @Nullable InetAddress rival;
+  /** When a conflict with another master began, and when that master was heard last. */
+  private record Conflict(long since, long seen) {}
 
-  /** When its conflict with the rival began, and when it heard it last. */
+  /** The conflicts of this term as MASTER. Each rival has its own timer (V-55a). */
+  private final Map<InetAddress, Conflict> conflicts = new HashMap<>();
+
+  /** When the conflict with the rival that it heard last began. */
   long rivalSince;
 
-  long rivalSeen;
   private long bidSince;
   private long bidSeen = -1;
 
@@ -198,13 +201,11 @@ final class CheckedInstance {
 
   /** A conflict with this router goes on, or begins; answers whether it goes on. */
   boolean meets(InetAddress from, long clock) {
+    Conflict known = conflicts.get(from);
     boolean again =
-        from.equals(rival) && clock - rivalSeen <= down(1, settings.advertIntervalNanos());
-    if (!again) {
-      rival = from;
-      rivalSince = clock;
-    }
-    rivalSeen = clock;
+        known != null && clock - known.seen() <= down(1, settings.advertIntervalNanos());
+    rivalSince = again ? known.since() : clock;
+    conflicts.put(from, new Conflict(rivalSince, clock));
     return again;
   }
 
@@ -228,7 +229,7 @@ final class CheckedInstance {
     masterSince = clock;
     quietUntil = 0;
     bidSeen = -1;
-    rival = null;
+    conflicts.clear();
     repairs[0] = -1;
     repairs[1] = -1;
   }
