@@ -191,7 +191,7 @@ record DirectorComponents(
         services,
         new ColocatedRealServers(activeConfiguration, sources, addresses, loader, out),
         new ServerPauseManager(catalog, services, addresses, out),
-        new PeerServerProber(catalog, services, peers, out),
+        new PeerServerProber(catalog, services, peers::electionPeers, out),
         new RefusedDatagramMonitor(catalog, out),
         new RedispatchCounter(catalog, out),
         peers,

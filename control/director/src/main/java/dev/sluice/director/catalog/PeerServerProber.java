@@ -5,7 +5,6 @@ import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.cluster.PeerTracker;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.ClockReading;
@@ -29,6 +28,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +62,7 @@ public final class PeerServerProber {
 
   private final ServiceCatalog catalog;
   private final ServiceReconciler services;
-  private final PeerTracker peers;
+  private final Supplier<List<Peer>> peers;
   private final EffectOutbox out;
 
   private Map<Target, State> targets = Map.of();
@@ -145,7 +145,10 @@ public final class PeerServerProber {
 
   /** Creates a prober without targets. */
   public PeerServerProber(
-      ServiceCatalog catalog, ServiceReconciler services, PeerTracker peers, EffectOutbox out) {
+      ServiceCatalog catalog,
+      ServiceReconciler services,
+      Supplier<List<Peer>> peers,
+      EffectOutbox out) {
     this.catalog = catalog;
     this.services = services;
     this.peers = peers;
@@ -175,7 +178,7 @@ public final class PeerServerProber {
   @SuppressWarnings("ReferenceEquality") // an unchanged plan is the same object
   public void reconcile(ClockReading now) {
     Map<InetAddress, Boolean> connected = new HashMap<>();
-    for (Peer peer : peers.electionPeers()) {
+    for (Peer peer : peers.get()) {
       // A peer that refuses the link, for example because of another key, has a running daemon.
       boolean runs = peer.summary() != null || (peer.absence() != null && peer.absence().refused());
       services.addressesOf(peer).forEach(address -> connected.put(address, runs));

@@ -6,6 +6,7 @@ import static dev.sluice.director.testing.Blocks.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorInput;
@@ -53,10 +54,14 @@ class ClientArrivalMonitorTest {
     assertThat(problems(pair.a)).singleElement().asString().contains("lb2", ROUTER);
     assertThat(pair.a.all(DirectorEffect.MoveInstances.class)).isEmpty();
 
+    var onMaster =
+        ProblemLifecycle.raised(ProblemCode.CLIENTS_MISDIRECTED, () -> pair.a.view().problems());
+    var onBackup =
+        ProblemLifecycle.raised(ProblemCode.CLIENTS_MISDIRECTED, () -> pair.b.view().problems());
     pair.b.arrivals = Map.of();
     pair.pass(6_000);
-    assertThat(problems(pair.a)).isEmpty();
-    assertThat(problems(pair.b)).isEmpty();
+    onMaster.assertEnded();
+    onBackup.assertEnded();
     assertThat(announcements(20)).isEmpty();
   }
 
