@@ -42,11 +42,14 @@ final class TakeoverGarpScheduler {
       return;
     }
     InstanceState state = engine.router.state(instance.name());
-    // A master that is resigning has a successor. A master whose thread has just stalled may have
-    // one too, without knowing it yet. GARP would draw clients away from that successor.
-    if (state.kind() == VrrpState.MASTER
-        && !state.isResigning()
-        && !engine.lifecycle.isRecoveringFromStall(instance)) {
+    // A master that is resigning has a successor, from which GARP would draw clients away.
+    if (state.kind() != VrrpState.MASTER || state.isResigning()) {
+      return;
+    }
+    if (engine.lifecycle.isRecoveringFromStall(instance)) {
+      // The round waits until this master knows whether it has a successor, too.
+      engine.loop.timer(() -> sendIfStillMaster(engine, instance)).after(FIRST_DELAY_NANOS);
+    } else {
       engine.sendGarpOnce(instance.name());
     }
   }

@@ -1,5 +1,6 @@
 package dev.sluice.vrrp.driver;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.linux.Sysctl;
@@ -7,9 +8,12 @@ import dev.sluice.linux.testing.TestNet;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpState;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Keywords of the driver that no other test is about (docs/reference/configuration.md). */
 @Tag("netns")
@@ -83,8 +87,9 @@ class KeywordsNetnsTest {
   }
 
   /** The former master's resets may have drawn clients back to it. */
-  @Test
-  void theNewMasterOfATrackedProgramAnnouncesTwiceMore() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theNewMasterOfATrackedProgramAnnouncesTwiceMore(boolean stalls) {
     try (TestNet net = new TestNet();
         TestRouter one = new TestRouter(net.host(1))) {
       one.driver.onProgramState("nginx", true, "");
@@ -93,6 +98,11 @@ class KeywordsNetnsTest {
               + instance(
                   51, "garp_master_delay 0\ngarp_master_repeat 1\ntrack_program {\nnginx\n}\n"));
       one.await(VrrpState.MASTER);
+      if (stalls) {
+        // Both rounds become due meanwhile.
+        var stall = new CompletableFuture<Boolean>().completeOnTimeout(true, 1_300, MILLISECONDS);
+        one.onVrrpThread(stall::join);
+      }
       TestNet.await(
           "three announcements", () -> one.counter(VrrpCounter.ARP_SENT) == 3, one::instance);
     }
