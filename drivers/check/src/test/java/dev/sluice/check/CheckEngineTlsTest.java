@@ -11,10 +11,13 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.security.KeyStore;
 import java.security.MessageDigest;
 import java.security.cert.X509Certificate;
@@ -301,6 +304,24 @@ class CheckEngineTlsTest {
       Files.writeString(file, renewed);
       CheckResult _ = recorder.await(_ -> peers.contains("CN=renewed"));
       assertThat(recorder.all()).noneMatch(r -> !r.up());
+    }
+  }
+
+  @Test
+  @Tag("rest")
+  void aCertificateWhoseReadHasFailedIsReadAgainAlthoughItIsUnchanged() throws Exception {
+    String renewed = Files.readString(client("again", "ec -pkeyopt ec_paramgen_curve:P-256"));
+    Path file = Files.writeString(dir.resolve("mapped.pem"), renewed);
+    var peers = new ConcurrentLinkedQueue<String>();
+    try (var channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
+        var https = demanding(peers)) {
+      // A second write to a mapped page changes the contents, but none of the file's times.
+      ByteBuffer contents = channel.map(FileChannel.MapMode.READ_WRITE, 0, renewed.length());
+      contents.put(0, (byte) 'x');
+      show(https, new ClientCertificate(null, null, "" + file, null));
+      CheckResult _ = recorder.await(r -> !r.up());
+      contents.put(0, (byte) '-');
+      CheckResult _ = recorder.await(_ -> peers.contains("CN=again"));
     }
   }
 

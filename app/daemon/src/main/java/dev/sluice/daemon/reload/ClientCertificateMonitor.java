@@ -53,6 +53,8 @@ public final class ClientCertificateMonitor {
       certificate = TlsIdentity.read(ssl).chain().getFirst();
     } catch (PemException _) {
       certificate = certificate(applied);
+      // The cause may pass without a change of the files, as a lack of descriptors does.
+      files = PemFileVersions.of();
     }
     last = new Sample(applied, files, certificate);
   }

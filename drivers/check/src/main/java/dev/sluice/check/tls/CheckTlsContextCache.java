@@ -49,6 +49,7 @@ public final class CheckTlsContextCache implements AutoCloseable {
       (int) TimeUnit.NANOSECONDS.toSeconds(TlsResumptionState.FULL_HANDSHAKE_INTERVAL_NANOS);
 
   private static final long POLL_INTERVAL_NANOS = 1_000_000_000L;
+  private static final int RETRY_POLLS = 5;
 
   private final Map<CacheKey, Loaded> contexts = new ConcurrentHashMap<>();
 
@@ -72,8 +73,10 @@ public final class CheckTlsContextCache implements AutoCloseable {
    * A context, and the versions of its files when they were last read.
    *
    * @param complete whether all of the files were usable when the context was created
+   * @param fault why the last read has failed; empty if it has succeeded
    */
-  private record Loaded(SSLContext context, PemFileVersions files, boolean complete) {}
+  private record Loaded(
+      SSLContext context, PemFileVersions files, boolean complete, String fault) {}
 
   /** Returns the context that presents no client certificate and accepts any server certificate. */
   public static SSLContext plain() {
@@ -118,15 +121,21 @@ public final class CheckTlsContextCache implements AutoCloseable {
     }
   }
 
-  /** Reads changed files once they have stayed the same between two polls. */
+  /**
+   * Reads changed files once they have stayed the same between two polls. A failed read is
+   * repeated, because its cause may pass without a change of the files, as a lack of descriptors
+   * does.
+   */
   private void followFiles() {
     Map<CacheKey, PemFileVersions> previous = new HashMap<>();
-    while (!closed) {
+    for (long polls = 1; !closed; polls++) {
+      boolean retries = polls % RETRY_POLLS == 0;
       LockSupport.parkNanos(POLL_INTERVAL_NANOS);
       previous.keySet().retainAll(contexts.keySet());
       contexts.forEach((key, loaded) -> {
         PemFileVersions files = key.files();
-        if (files.equals(previous.put(key, files)) && !files.equals(loaded.files)) {
+        if (files.equals(previous.put(key, files))
+            && (!files.equals(loaded.files) || (retries && !loaded.fault.isEmpty()))) {
           contexts.replace(key, loaded, load(key, loaded));
         }
       });
@@ -161,16 +170,20 @@ public final class CheckTlsContextCache implements AutoCloseable {
     } catch (PemException e) {
       faults.add(e.getMessage() + (replaces ? "" : ": checks send no client certificate"));
     }
+    String fault = String.join("; ", faults);
+    if (last != null && !faults.isEmpty() && last.files.equals(files) && last.fault.equals(fault)) {
+      return last;
+    }
     if (!faults.isEmpty()) {
       LOG.log(
           System.Logger.Level.ERROR,
           "{0}{1}; fix the file or the SSL block",
-          String.join("; ", faults),
+          fault,
           replaces ? ": the previous contents stay in use" : "");
     }
     return last != null && replaces && !faults.isEmpty()
-        ? new Loaded(last.context, files, true)
-        : new Loaded(create(identity, trust), files, faults.isEmpty());
+        ? new Loaded(last.context, files, true, fault)
+        : new Loaded(create(identity, trust), files, faults.isEmpty(), fault);
   }
 
   /**
