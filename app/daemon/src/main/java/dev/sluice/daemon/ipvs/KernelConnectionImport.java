@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
@@ -25,6 +26,11 @@ import java.util.stream.Stream;
 final class KernelConnectionImport {
   private static final System.Logger LOG = System.getLogger(KernelConnectionImport.class.getName());
   private static final int BATCH_SIZE = 4_096;
+
+  /** After some seconds, the clients of a missing connection have been reset anyway. */
+  private static final int MAX_ATTEMPTS = 20;
+
+  private static final long RETRY_NANOS = 500_000_000L;
 
   private KernelConnectionImport() {}
 
@@ -41,20 +47,27 @@ final class KernelConnectionImport {
 
   private static void copy(KernelEntryConverter converter, ConnectionTableAccess connections) {
     long inserted = 0;
-    try (Stream<KernelConnection> all = IpvsNetlinkClient.connections()) {
-      Iterator<List<SyncedConnection>> batches =
-          all.flatMap(entry -> converter.convert(entry).stream())
-              .gather(Gatherers.windowFixed(BATCH_SIZE))
-              .iterator();
-      while (batches.hasNext()) {
-        ConnectionStore.InsertResult result = connections.insert(batches.next());
-        inserted += result == null ? 0 : result.inserted();
+    for (int attempt = 1; ; attempt++) {
+      try (Stream<KernelConnection> all = IpvsNetlinkClient.connections()) {
+        Iterator<List<SyncedConnection>> batches =
+            all.flatMap(entry -> converter.convert(entry).stream())
+                .gather(Gatherers.windowFixed(BATCH_SIZE))
+                .iterator();
+        while (batches.hasNext()) {
+          ConnectionStore.InsertResult result = connections.insert(batches.next());
+          inserted += result == null ? 0 : result.inserted();
+        }
+        break;
+      } catch (SyscallException | UncheckedIOException | IllegalStateException e) {
+        if (attempt == MAX_ATTEMPTS) {
+          LOG.log(
+              System.Logger.Level.WARNING,
+              "connections in the kernel''s IPVS were not taken over: {0}",
+              e.getMessage());
+          break;
+        }
+        LockSupport.parkNanos(RETRY_NANOS);
       }
-    } catch (SyscallException | UncheckedIOException | IllegalStateException e) {
-      LOG.log(
-          System.Logger.Level.WARNING,
-          "connections in the kernel''s IPVS were not taken over: {0}",
-          e.getMessage());
     }
     if (inserted > 0) {
       LOG.log(

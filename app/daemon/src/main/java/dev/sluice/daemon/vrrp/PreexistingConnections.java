@@ -12,8 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
@@ -101,7 +103,12 @@ final class PreexistingConnections {
             .computeIfAbsent(open.localAddress(), _ -> ConcurrentHashMap.newKeySet())
             .add(open);
       }
-    } catch (SyscallException _) {
+    } catch (SyscallException e) {
+      if (e.isTransient()) {
+        CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, executor)
+            .execute(() -> recordOpenConnections(table));
+        return;
+      }
       // The daemon has already warned at its start that this kernel cannot reset connections.
     }
     pendingServices.removeAll(startedServices);
