@@ -220,19 +220,28 @@ final class FailedShareWatch {
         : "look for overloaded servers, and for a firewall or a broken route on the return path; 'sluice trace' shows the packets";
   }
 
+  /** Forgets the failures that worse problems explain, or they would show after the repair. */
+  void forgetExplained(List<Problem> others) {
+    Set<String> explained = explained(others);
+    episodes.keySet().removeIf(service -> explained.contains(view.names().subject(service).id()));
+  }
+
   /** Returns the problems of the services for which {@code others} has no worse one. */
   List<Problem> problems(List<Problem> others) {
-    Set<String> explained =
-        others.stream()
-            .filter(other ->
-                other.is(ProblemCode.CLIENTS_UNANSWERED)
-                    || other.is(ProblemCode.SERVER_LOOPS)
-                    || other.is(ProblemCode.LOCAL_PORTS_EXHAUSTED))
-            .map(other -> other.subject().id())
-            .collect(Collectors.toSet());
+    Set<String> explained = explained(others);
     return episodes.values().stream()
         .flatMap(episode -> Stream.ofNullable(episode.problem))
         .filter(problem -> !explained.contains(problem.subject().id()))
         .toList();
+  }
+
+  private static Set<String> explained(List<Problem> others) {
+    return others.stream()
+        .filter(other ->
+            other.is(ProblemCode.CLIENTS_UNANSWERED)
+                || other.is(ProblemCode.SERVER_LOOPS)
+                || other.is(ProblemCode.LOCAL_PORTS_EXHAUSTED))
+        .map(other -> other.subject().id())
+        .collect(Collectors.toSet());
   }
 }

@@ -12,28 +12,32 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers {@link FailedHandshakeTracker}'s requests from the kernel's addresses and neighbors. Each
- * table is read at most once between two calls of {@link #flush}.
+ * Answers {@link FailedHandshakeTracker}'s requests from the kernel's addresses and neighbors. The
+ * addresses are read at most once between two calls of {@link #flush}.
  */
 final class LiveClientNetwork implements FailedHandshakeTracker.Network {
   private @Nullable List<InterfaceAddress> addresses;
-  private @Nullable List<Neighbour> neighbors;
   private final List<TcpAckProbe> probes = new ArrayList<>();
 
   @Override
   public @Nullable Prefix localSubnet(InetAddress address) {
+    return covering(address)
+        .map(own -> FailedHandshakeTracker.prefix(address, own.prefixLength()))
+        .orElse(null);
+  }
+
+  private Optional<InterfaceAddress> covering(InetAddress address) {
     if (addresses == null) {
-      addresses = read(RtnetlinkClient::addresses);
+      addresses = read(RtnetlinkClient::addresses, List.of());
     }
     return addresses.stream()
         .filter(own -> own.covers(address))
-        .max(Comparator.comparingInt(InterfaceAddress::prefixLength))
-        .map(own -> FailedHandshakeTracker.prefix(address, own.prefixLength()))
-        .orElse(null);
+        .max(Comparator.comparingInt(InterfaceAddress::prefixLength));
   }
 
   @Override
@@ -44,25 +48,27 @@ final class LiveClientNetwork implements FailedHandshakeTracker.Network {
 
   @Override
   public boolean exists(InetAddress neighbor) {
-    if (neighbors == null) {
-      neighbors = read(RtnetlinkClient::neighbours);
-    }
-    return neighbors.stream().anyMatch(one -> one.address().equals(neighbor) && one.usable());
+    // A dump of a large neighbor table would hold up the core thread.
+    return covering(neighbor)
+        .flatMap(own ->
+            read(
+                netlink -> netlink.neighbour(own.ifindex(), neighbor), Optional.<Neighbour>empty()))
+        .filter(Neighbour::usable)
+        .isPresent();
   }
 
-  /** Sends the probes, and forgets the tables. */
+  /** Sends the probes, and forgets the addresses. */
   void flush() {
     TcpAckProbe.send(probes);
     probes.clear();
     addresses = null;
-    neighbors = null;
   }
 
-  private static <T> List<T> read(Function<RtnetlinkClient, List<T>> table) {
+  private static <T> T read(Function<RtnetlinkClient, T> table, T unknown) {
     try (var netlink = RtnetlinkClient.open()) {
       return table.apply(netlink);
     } catch (SyscallException _) {
-      return List.of();
+      return unknown;
     }
   }
 }

@@ -145,6 +145,7 @@ public final class ServiceDiagnostics {
     clients.update(symptoms.activeSymptoms(), plane, now);
     replies.update(plane);
     failedShares.update(plane, now / 1_000_000);
+    failedShares.forgetExplained(clients.problems());
     clientNetwork.flush();
     virtualMacs.tick(VirtualMacWatch.targets(view.configuration(), view.instances()), now);
     strictMode.tick(view, () -> plane != null && plane.attachmentStatus().kind().equals("ipvs"));

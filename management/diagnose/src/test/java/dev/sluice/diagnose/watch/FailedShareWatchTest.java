@@ -194,6 +194,16 @@ class FailedShareWatchTest {
     assertThat(replacingCodes(Subject.of(Subject.Kind.SERVICE, "192.0.2.11:80/tcp"))).isEmpty();
   }
 
+  @Test
+  void whatAWorseProblemHasExplainedDoesNotShowAfterItsRepair() {
+    start("DR");
+    pass(25, 3, Clients.RETRY, n -> "198.18." + n % 200 + ".1", _ -> TWO);
+    Subject web = director.view().names().subject(WEB);
+    watch.forgetExplained(List.of(ProblemCode.CLIENTS_UNANSWERED.of(web, "")));
+    pass(5, 0, Clients.RETRY, _ -> "198.18.0.1", _ -> TWO);
+    assertThat(watch.problems(List.of())).isEmpty();
+  }
+
   private Stream<ProblemCode> replacingCodes(Subject subject) {
     return Stream.of(ProblemCode.values())
         .filter(code -> watch.problems(List.of(code.of(subject, ""))).isEmpty());
