@@ -10,6 +10,7 @@ import static dev.sluice.diagnose.symptom.SymptomExplainer.text;
 
 import dev.sluice.api.status.SymptomKind;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.director.event.SymptomExplanation;
 import dev.sluice.lvs.PersistentFixCommands;
 import dev.sluice.lvs.symptom.Symptom;
@@ -67,6 +68,21 @@ final class NatFailureExplainer {
     InetAddress waiting = context.client();
     String client = text(waiting);
     String ip = SymptomExplainer.ipCommand(scope) + " route";
+    if (context.servers().amongDirectors() || context.servers().director()) {
+      // A route via the VIP would lead nowhere once its own machine has become master.
+      return new SymptomExplanation(
+          SymptomKind.UNANSWERED,
+          service(scope),
+          fact,
+          sentenceSubject(scope)
+              + " does not route its replies through this director, as NAT requires. No route can do that for servers that are directors themselves, because it would fail at the next failover",
+          "sluice trace  (shows no reply from " + SymptomExplainer.server(scope) + ")",
+          "write 'lb_kind FNAT' in the virtual_server on every director ("
+              + FullNat.CAVEAT
+              + "); with the IPVS plane, write 'lb_kind DR', add 'lvs_settings { backup_only 1 }', and on each server run: sluice realserver add "
+              + SymptomExplainer.vip(scope)
+              + " --persist");
+    }
     if (waiting != null && scope.servers().stream().anyMatch(r -> r.address().equals(waiting))) {
       return new SymptomExplanation(
           SymptomKind.UNANSWERED,

@@ -1,14 +1,20 @@
 package dev.sluice.diagnose.symptom;
 
+import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.service.RealServer;
 import dev.sluice.director.DirectorView;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.RealServerHealthState;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.lvs.symptom.Symptom;
 import java.net.InetAddress;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 
 /**
  * What the director knows about the real servers that a symptom concerns. {@link SymptomExplainer}
@@ -19,14 +25,20 @@ import java.util.Objects;
  *     fail_open}
  * @param passesCheck whether the first server passes a check that connects to the clients' port
  * @param director whether the first server is also a director of the cluster
+ * @param amongDirectors whether the service uses NAT, and its servers include this director or a
+ *     VRRP peer
  * @param localAddresses the source addresses that the servers see with full NAT; empty if they are
  *     not known
  */
 public record SymptomServerFacts(
-    boolean down, boolean passesCheck, boolean director, List<InetAddress> localAddresses) {
+    boolean down,
+    boolean passesCheck,
+    boolean director,
+    boolean amongDirectors,
+    List<InetAddress> localAddresses) {
   /** The value for servers about which nothing is known. */
   public static final SymptomServerFacts UNKNOWN =
-      new SymptomServerFacts(false, false, false, List.of());
+      new SymptomServerFacts(false, false, false, false, List.of());
 
   public SymptomServerFacts {
     localAddresses = List.copyOf(localAddresses);
@@ -43,7 +55,21 @@ public record SymptomServerFacts(
         view.failOpenServers(scope.service()).containsAll(scope.servers()),
         pool != null && isUp(pool, server) && hasCheck(pool, server.address(), port),
         cluster != null && cluster.entryOf(server.address(), null).isPresent(),
+        pool != null
+            && scope.method() == ForwardingMethod.NAT
+            && hasDirector(pool, view.configuration()),
         localAddresses);
+  }
+
+  private static boolean hasDirector(ServicePool pool, Configuration configuration) {
+    Set<InetAddress> directors = new HashSet<>();
+    ConfigEnvironment.ofThisHost().hostAddresses().forEach(own -> directors.add(own.address()));
+    configuration.vrrpInstances().stream()
+        .flatMap(instance -> instance.transport().unicastPeers().stream())
+        .forEach(peer -> directors.add(peer.address()));
+    return pool.config().realServers().stream()
+        .map(RealServer::address)
+        .anyMatch(server -> !server.isLoopbackAddress() && directors.contains(server));
   }
 
   private static boolean isUp(ServicePool pool, RealKey server) {
