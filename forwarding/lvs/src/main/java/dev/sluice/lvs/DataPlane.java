@@ -128,6 +128,9 @@ public interface DataPlane
     /** The reason that is reported while {@link #isGrowing} is true. */
     public static final String GROWING = "a larger plane is being prepared";
 
+    /** The start of the reason after the plane has failed to grow. */
+    public static final String NOT_GROWN = "the data plane could not be enlarged";
+
     public LeftOut {
       reals = List.copyOf(reals);
     }

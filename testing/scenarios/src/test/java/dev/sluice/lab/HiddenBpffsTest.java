@@ -51,6 +51,16 @@ class HiddenBpffsTest {
     director.configure(configuration(131_072, SECOND));
     director.reload();
     awaitOnly(director, client, SECOND, "web02");
+
+    // Full NAT needs tables that this plane lacks.
+    host.sysctl("net.ipv4.ip_forward", "1");
+    director.configure(configuration(131_072, FIRST).replace("DR", "FNAT"));
+    assertThat(director.runCommand("reload").out()).contains("could not be enlarged");
+    ExternalCommand.run(List.of("nsenter", namespace, "umount", "/sys/fs/bpf")).orThrow();
+    lab.await(
+        "the next attempt",
+        () -> !director.runCommand("status").out().contains("could not be enlarged"));
+    awaitOnly(director, client, FIRST, "web01");
   }
 
   private static void awaitOnly(LabDirector director, LabHost client, String server, String name) {

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  *   idle    -> loading   the connection table is half full, the services do not fit,
  *                        or CPUs have been added
  *   loading -> idle      the larger plane forwards, or the attempt has failed, for
- *                        example for lack of memory; then none is made for ten minutes
+ *                        example for lack of memory; it is repeated after a growing wait
  * </pre>
  *
  * <p>While loading, a background thread creates the successor and loads its programs, and another
@@ -53,8 +53,13 @@ import org.jspecify.annotations.Nullable;
 final class GrowingPlane implements DataPlane {
   private static final System.Logger LOG = System.getLogger(GrowingPlane.class.getName());
 
-  /** How long to wait before the next attempt after a larger plane could not be set up. */
-  private static final long RETRY_BACKOFF_NANOS = 600_000_000_000L;
+  /** The first wait after a larger plane could not be set up. It doubles with each failure. */
+  private static final long MIN_BACKOFF_NANOS = 2_000_000_000L;
+
+  /** Each attempt takes seconds of CPU time, so only services that are left out justify haste. */
+  private static final long MAX_BACKOFF_NANOS = 600_000_000_000L;
+
+  private static final long MAX_OUTGROWN_BACKOFF_NANOS = 30_000_000_000L;
 
   /**
    * Added CPUs forward at once and merely share their counters, so they need not be detected
@@ -100,12 +105,13 @@ final class GrowingPlane implements DataPlane {
   /** Whether the current plane's first table has failed halfway, and has to be applied again. */
   private boolean switchIncomplete;
 
-  private boolean growthFailed;
+  private long backoffNanos;
   private long failedAtNanos;
 
-  /**
-   * Why the last larger plane failed, if an untested compiler is the likely cause, or else null.
-   */
+  /** Whether a service table did not fit after a failure, and so waits for another attempt. */
+  private boolean wasLeftOut;
+
+  /** Why the last larger plane failed, or null if it has not. */
   private volatile @Nullable String rejection;
 
   private volatile boolean closed;
@@ -145,6 +151,7 @@ final class GrowingPlane implements DataPlane {
     }
     sizing = nextSizing.withFixedSettingsOf(sizing);
     hasConfiguredSize = false;
+    backoffNanos = Math.min(backoffNanos, MIN_BACKOFF_NANOS);
     plane.configure(spec);
   }
 
@@ -184,14 +191,22 @@ final class GrowingPlane implements DataPlane {
     if (!plane.isOutgrown()) {
       return result;
     }
-    PlaneSize currentSize = plane.size();
-    PlaneSize nextSize = GrowthPolicy.forTable(currentSize, desired, sizing.maxSize());
-    if (!growTo(nextSize)) {
-      String reason = rejection;
-      return reason == null ? result : withReason(result, reason, false);
+    boolean growing = growTo(sizeForTable());
+    String reason = rejection;
+    // While a failed attempt is repeated, commands need not wait, and the failure stays visible.
+    if (reason != null && !sizeForTable().equals(plane.size())) {
+      wasLeftOut = true;
+      return withReason(result, reason, false);
+    }
+    if (!growing) {
+      return result;
     }
     outgrown = true;
     return withReason(result, LeftOut.GROWING, true);
+  }
+
+  private PlaneSize sizeForTable() {
+    return GrowthPolicy.forTable(plane.size(), table, sizing.maxSize());
   }
 
   /** Returns the result with another reason for everything that it has left out. */
@@ -243,6 +258,9 @@ final class GrowingPlane implements DataPlane {
       var _ = plane.apply(table);
       switchIncomplete = false;
     }
+    if (rejection != null && !loading && !isBackingOff() && plane.isOutgrown()) {
+      boolean _ = growTo(sizeForTable());
+    }
     PlaneSize currentSize = plane.size();
     // The table of local ports has one slot per connection and grows with the connection table, so
     // a full port table counts as a full connection table.
@@ -264,7 +282,6 @@ final class GrowingPlane implements DataPlane {
       return;
     }
     loading = true;
-    rejection = null;
     PlaneSizing wanted = sizing;
     try {
       inBackground(() -> {
@@ -327,8 +344,9 @@ final class GrowingPlane implements DataPlane {
 
   private void endLoading() {
     loading = false;
-    if (outgrown && !closed) {
+    if ((outgrown || wasLeftOut) && !closed) {
       outgrown = false;
+      wasLeftOut = false;
       listener.accept(new PlaneEvent.GrowthEnded());
     }
   }
@@ -341,7 +359,8 @@ final class GrowingPlane implements DataPlane {
   }
 
   private boolean isBackingOff() {
-    return growthFailed && System.nanoTime() - failedAtNanos < RETRY_BACKOFF_NANOS;
+    long wait = wasLeftOut ? Math.min(backoffNanos, MAX_OUTGROWN_BACKOFF_NANOS) : backoffNanos;
+    return wait > 0 && System.nanoTime() - failedAtNanos < wait;
   }
 
   /**
@@ -365,15 +384,22 @@ final class GrowingPlane implements DataPlane {
   }
 
   private void recordFailure(Throwable failure) {
-    rejection = BpfCompiler.OF_THIS_BUILD.leftOutReason(failure).orElse(null);
-    LOG.log(
-        System.Logger.Level.WARNING,
-        "the tables of the forwarding plane could not be enlarged: {0}",
-        failure.getMessage());
+    String reason =
+        "%s: %s; it is tried again"
+            .formatted(
+                LeftOut.NOT_GROWN,
+                BpfCompiler.OF_THIS_BUILD.leftOutReason(failure).orElseGet(failure::getMessage));
+    if (!reason.equals(rejection)) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "the tables of the forwarding plane could not be enlarged: {0}",
+          failure.getMessage());
+    }
+    rejection = reason;
   }
 
   private void startBackoff() {
-    growthFailed = true;
+    backoffNanos = Math.clamp(2 * backoffNanos, MIN_BACKOFF_NANOS, MAX_BACKOFF_NANOS);
     failedAtNanos = System.nanoTime();
   }
 
@@ -411,6 +437,8 @@ final class GrowingPlane implements DataPlane {
     stopWatching();
     larger.takeUnreportedCountsFrom(previous);
     plane = larger;
+    rejection = null;
+    backoffNanos = 0;
     successor = null;
     withReadLock(previous::close);
     startWatching(larger);

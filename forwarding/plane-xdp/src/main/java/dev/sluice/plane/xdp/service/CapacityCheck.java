@@ -31,10 +31,9 @@ final class CapacityCheck {
       "; removed entries are freed two minutes after their last connection";
 
   private static final String NO_FULL_NAT_REASON =
-      "this plane has no room for the ports of lb_kind FNAT, and the log says why it could not be enlarged; restart the daemon to create a larger one";
+      "this plane has no room for the ports of lb_kind FNAT";
 
-  static final String NO_IPV6_REASON =
-      "this plane has no room for IPv6 clients, and the log says why it could not be enlarged; restart the daemon to create a larger one";
+  static final String NO_IPV6_REASON = "this plane has no room for IPv6 clients";
 
   private final RealServerRecords realRecords;
   private final ScheduleSlotAllocator pool;
