@@ -33,7 +33,7 @@ public final class BugReportCommand implements Subcommand {
     spec.usageMessage()
         .description(
             "Writes a text file for a bug report: versions, configuration, status, doctor, recent"
-                + " events and logs, and the stacks of the daemon's threads. The command also works"
+                + " events and logs, addresses, routes and firewall rules, and the stacks of the daemon's threads. The command also works"
                 + " if the daemon hangs or is down. It waits at most "
                 + TIME_LIMIT.toSeconds()
                 + " s for these parts, and lists which are included and which are missing.",

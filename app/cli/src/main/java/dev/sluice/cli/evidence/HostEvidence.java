@@ -12,12 +12,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Reads the parts of a bug report that come from the kernel and the system, not from the daemon.
  */
 final class HostEvidence {
   private static final int MAX_JOURNAL_LINES = 5_000;
+  private static final int MAX_OUTPUT_BYTES = 16_000_000;
+  private static final int MAX_LINE_CHARS = 400;
 
   private HostEvidence() {}
 
@@ -61,6 +64,24 @@ final class HostEvidence {
     }
     if (lines.isEmpty()) {
       throw CommandException.failed("it has no line of sluice that this user may read");
+    }
+    return lines;
+  }
+
+  /**
+   * Returns the output of some commands, each after a line with the command. A long line, such as
+   * one with the members of a set, is cut off.
+   */
+  static List<String> outputOf(String... commands) {
+    List<String> lines = new ArrayList<>();
+    for (String command : commands) {
+      String output = HostToolRunner.output(List.of(command.split(" ")), MAX_OUTPUT_BYTES);
+      lines.add("# " + command + (output == null ? ": not installed, failed, or too long" : ""));
+      Stream.ofNullable(output)
+          .flatMap(String::lines)
+          .map(line ->
+              line.length() > MAX_LINE_CHARS ? line.substring(0, MAX_LINE_CHARS) + " ..." : line)
+          .forEach(lines::add);
     }
     return lines;
   }

@@ -27,6 +27,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Future;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +38,10 @@ import org.jspecify.annotations.Nullable;
 final class ReportCollector {
   /** The limit for the status and the events, which can be far longer with many services. */
   private static final int MAX_LINES = 10_000;
+
+  /** Matches quoted strings, and all that follows an option with a text that needs no quotes. */
+  private static final Pattern FREE_TEXT =
+      Pattern.compile("\"[^\"]*\"?|(?<=comment |string |prefix |alias |/\\* )[^\"].*");
 
   private final Subcommand.Context context;
   private final RuntimeDir runtime;
@@ -76,6 +82,18 @@ final class ReportCollector {
     var events = tasks.start(() -> DaemonClient.request(runtime, allEvents, EventList.class));
     var savedEvents = tasks.start(() -> SavedEvents.read(runtime));
     var journal = tasks.start(HostEvidence::journal);
+    var network =
+        tasks.start(() ->
+            HostEvidence.outputOf(
+                "ip address",
+                "ip rule",
+                "ip -6 rule",
+                "ip -4 route show table all",
+                "ip -6 route show table all"));
+    var firewall =
+        tasks.start(() ->
+            HostEvidence.outputOf(
+                "nft --terse list ruleset", "iptables-legacy-save", "ip6tables-legacy-save"));
     var installed = tasks.start(() -> ConfigFileReader.installed(runtime, file));
     var accepted = tasks.start(() -> ConfigFileReader.accepted(runtime));
 
@@ -94,6 +112,8 @@ final class ReportCollector {
     add("events", () -> masked(eventLines(events, savedEvents)));
     add("log in the daemon's memory", () -> masked(tasks.await(process).log()));
     add("log in the journal", () -> masked(tasks.await(journal)));
+    add("addresses and routes", () -> withMaskedTexts(tasks.await(network)));
+    add("firewall, without the members of sets", () -> withMaskedTexts(tasks.await(firewall)));
     add("Java stacks of the threads", () -> tasks.await(process).stacks());
     add("kernel stacks of the threads", () -> tasks.await(kernelStacks));
     return parts;
@@ -179,6 +199,18 @@ final class ReportCollector {
 
   private List<String> masked(List<String> lines) {
     return lines.stream().map(masker::mask).toList();
+  }
+
+  /**
+   * Masks only the free text in a listing from the kernel, because the rest is the tool's syntax.
+   */
+  private List<String> withMaskedTexts(List<String> lines) {
+    return firstLines(lines).stream()
+        .map(line ->
+            FREE_TEXT
+                .matcher(line)
+                .replaceAll(text -> Matcher.quoteReplacement(masker.mask(text.group()))))
+        .toList();
   }
 
   /** Runs another subcommand, and returns what it has printed. */
