@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 /** The code blocks of docs/how-to/applications.md, so that the test runs what the page prints. */
 final class ApplicationRecipes {
   private static final Pattern SERVER_LOOP =
-      Pattern.compile("for \\w+ in (.+); do sluice (.+) \\| ssh root@\\$\\w+ sh; done");
+      Pattern.compile("for \\w+ in (.+); do sluice (.+) \\| ssh \\$\\w+ sh; done");
   private static final String EXEC_START = "ExecStart=";
 
   private final String text;

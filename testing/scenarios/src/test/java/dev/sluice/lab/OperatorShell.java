@@ -53,9 +53,9 @@ final class OperatorShell {
     write("systemctl", SYSTEMCTL);
   }
 
-  /** Lets {@code ssh root@ADDRESS} reach a host. */
+  /** Lets {@code ssh ADDRESS} reach a host. */
   void allowLogin(String address, LabHost host) {
-    write("root@" + address, host.namespaceFile().toString());
+    write(address, host.namespaceFile().toString());
   }
 
   /** Runs a command line on a director. If it starts the unit sluice, the daemon is started. */

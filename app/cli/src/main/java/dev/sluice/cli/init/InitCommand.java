@@ -10,10 +10,12 @@ import dev.sluice.cli.help.SubcommandRunner;
 import dev.sluice.cli.rollout.WorkingCopy;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.model.forwarding.FullNat;
+import dev.sluice.config.model.global.Cluster;
 import dev.sluice.daemon.plane.PlaneKindForecast;
 import dev.sluice.daemon.reload.ConfigFileReplacer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.UnixAccounts;
 import dev.sluice.linux.state.AtomicFile;
 import dev.sluice.sync.key.KeyFileException;
 import dev.sluice.sync.key.KeyRotation;
@@ -99,6 +101,9 @@ public final class InitCommand implements Subcommand {
     InitWizard.Dialog dialog =
         console != null && console.isTerminal() ? prompt -> console.readLine("%s", prompt) : null;
     Path file = OptionParsers.path("init", line.matchedPositionalValue(0, "sluice.conf"));
+    requireKeyAccess(
+        OptionParsers.path(
+            "init --key", line.matchedOptionValue("--key", Cluster.DEFAULT_KEY.toString())));
     boolean exists = Files.exists(file, LinkOption.NOFOLLOW_LINKS);
     if (exists && !line.hasMatchedOption("--force") && !confirmsOverwrite(dialog, file)) {
       throw CommandException.failed(
@@ -134,7 +139,10 @@ public final class InitCommand implements Subcommand {
       out.println(
           "\nThis machine has no director's address: run 'sluice doctor' on each director.");
     }
-    out.print("\nRemaining steps:\n\n" + cluster.remainingSteps(file, ipvs));
+    out.print(
+        "\nRemaining steps:\n\n"
+            + cluster.remainingSteps(
+                file, ipvs, context.terminal().environment().containsKey("SUDO_USER")));
     return ExitCode.OK;
   }
 
@@ -160,6 +168,20 @@ public final class InitCommand implements Subcommand {
 
   private static boolean confirmsOverwrite(InitWizard.@Nullable Dialog dialog, Path file) {
     return dialog != null && dialog.confirms(file + " exists. Replace it?");
+  }
+
+  /** Fails before the first question, so that no answer is wasted. */
+  private static void requireKeyAccess(Path key) {
+    Path existing = key.toAbsolutePath();
+    while (!Files.exists(existing)) {
+      existing = existing.resolveSibling("");
+    }
+    if (Files.isDirectory(existing)
+        && !Files.isWritable(existing)
+        && UnixAccounts.effectiveUid() != 0) {
+      throw CommandException.failed(
+          "init needs root to create " + key + ": run 'sudo sluice init'");
+    }
   }
 
   private static String ensureKey(Path key) {

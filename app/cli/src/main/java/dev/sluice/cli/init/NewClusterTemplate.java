@@ -80,23 +80,24 @@ record NewClusterTemplate(
     return text.toString();
   }
 
-  String remainingSteps(Path file, boolean ipvs) {
+  String remainingSteps(Path file, boolean ipvs, boolean sudo) {
     String name = file.toString();
     return """
     1. %s
     2. If the directors run a firewall, allow VRRP, connection sync and ssh between them:
 
     %s
-    3. With sluice installed on every director, and ssh to them as root (else see --ssh, --sudo):
+    3. With sluice installed on every director, and ssh to them as root, or as you with sudo:
 
-    sluice apply %s --all
+    %ssluice apply %s --all
 
     Then connect to the virtual address from a client: health checks cannot test that path.
-    Make later changes with 'sluice edit'.
+    Make later changes with '%3$ssluice edit'.
     """
         .formatted(
             firstStep(ipvs),
             firewall(ipvs),
+            sudo ? "sudo " : "",
             name.matches("[\\w./-]+") ? name : "'" + name.replace("'", "'\\''") + "'");
   }
 
@@ -131,12 +132,13 @@ record NewClusterTemplate(
     if (ipvs && method == Method.DR) {
       // IPVS has no redispatch, so a dropped refusal would only make the client wait.
       return """
-      Then paste this into a root shell there. It survives a reboot,
+      Then paste this into a shell there. It survives a reboot,
          and is what 'sluice realserver script %s' prints:
 
       %s\
       """
-          .formatted(Addresses.text(vip.address), RealServerSetupScript.of(vip.address, null));
+          .formatted(
+              Addresses.text(vip.address), RealServerSetupScript.of(List.of(vip.address), null));
     }
     List<InetAddress> others = otherServers();
     if (method != Method.DR || others.equals(servers)) {
@@ -157,7 +159,7 @@ record NewClusterTemplate(
     return switch (method) {
       case DR ->
           """
-          Then paste this into a root shell %s. It survives a reboot,
+          Then paste this into a shell %s. It survives a reboot,
              and is what 'sluice realserver script %s --drop-refusals %s' prints:
 
           %s\
@@ -168,7 +170,7 @@ record NewClusterTemplate(
                   ports.stream().map(String::valueOf).collect(Collectors.joining(",")),
                   // The script includes --drop-refusals, because a cluster block enables redispatch
                   // (retrying a connection on another server).
-                  RealServerSetupScript.of(vip.address, ports));
+                  RealServerSetupScript.of(List.of(vip.address), ports));
       case NAT ->
           """
           Their default route must lead through the master:

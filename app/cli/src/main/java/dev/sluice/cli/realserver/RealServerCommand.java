@@ -91,9 +91,8 @@ public final class RealServerCommand implements Subcommand {
         throw CommandException.usage(
             "realserver script: --tunnel and --root are only for 'add' and 'remove'");
       }
-      vips(line.matchedPositionalValue(1, List.of()))
-          .forEach(
-              vip -> context.terminal().out().print(RealServerSetupScript.of(vip, silentPorts)));
+      var vips = List.copyOf(vips(line.matchedPositionalValue(1, List.of())));
+      context.terminal().out().print(RealServerSetupScript.of(vips, silentPorts));
       return ExitCode.OK;
     }
     if (!ACTIONS.contains(action)) {

@@ -13,19 +13,24 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RealServerSetupScript {
   private static final String HIDE_FROM_ARP =
-      "ExecStart=/bin/sh -ec 'cd /proc/sys/net/ipv4/conf/all; echo 1 >arp_ignore; echo 2 >arp_announce'\n";
+      "/bin/sh -ec 'cd /proc/sys/net/ipv4/conf/all; echo 1 >arp_ignore; echo 2 >arp_announce'";
 
   private RealServerSetupScript() {}
 
   /**
-   * Returns the commands, which can be pasted into a root shell and are safe to repeat.
+   * Returns the commands, which can be pasted into the shell of root or of a user with sudo. They
+   * stop at the first failure, and a repetition repairs the setup without removing a VIP.
    *
    * @param silentPorts the ports whose TCP refusals are dropped, or null to leave that rule
    *     unchanged
    */
-  public static String of(InetAddress vip, @Nullable List<Integer> silentPorts) {
-    return address(vip)
-        + (silentPorts == null ? "" : refusals(new TcpResetDropRule(vip, silentPorts)));
+  public static String of(List<InetAddress> vips, @Nullable List<Integer> silentPorts) {
+    var script = new StringBuilder("$([ \"$(id -u)\" = 0 ] || echo sudo) sh -e <<'SCRIPT'\n");
+    vips.forEach(vip -> script.append(address(vip)));
+    if (silentPorts != null) {
+      vips.forEach(vip -> script.append(refusals(new TcpResetDropRule(vip, silentPorts))));
+    }
+    return script + "SCRIPT\n";
   }
 
   private static String unitName(InetAddress vip) {
@@ -41,7 +46,7 @@ public final class RealServerSetupScript {
     if (rule.ports().isEmpty()) {
       return """
       if [ -e /etc/systemd/system/%1$s ]; then
-        systemctl disable --now %1$s && rm /etc/systemd/system/%1$s
+        systemctl disable --now %1$s; rm /etc/systemd/system/%1$s
       fi
       """
           .formatted(unit);
@@ -63,7 +68,7 @@ public final class RealServerSetupScript {
     WantedBy=multi-user.target nftables.service
     END
     command -v nft >/dev/null || echo 'nft is missing: install the package nftables, and repeat this' >&2
-    systemctl enable %1$s && systemctl restart %1$s
+    systemctl enable %1$s; systemctl restart %1$s
     """
         .formatted(
             unit,
@@ -75,6 +80,12 @@ public final class RealServerSetupScript {
   private static String address(InetAddress vip) {
     String address = Addresses.text(vip);
     boolean ipv4 = vip instanceof Inet4Address;
+    List<String> start =
+        ipv4
+            ? List.of(HIDE_FROM_ARP, "ip address replace " + address + "/32 dev lo scope host")
+            : List.of("ip address replace " + address + "/128 dev lo nodad preferred_lft 0");
+    // The script runs these commands itself too, because systemd does not start an active unit
+    // again, and a restart would remove a working VIP.
     // The unit disables the default dependencies, because together with those of cloud-init they
     // would form a cycle at boot.
     return """
@@ -89,17 +100,18 @@ public final class RealServerSetupScript {
     [Service]
     Type=oneshot
     RemainAfterExit=yes
-    %3$sExecStart=ip address replace %2$s dev lo %4$s
+    %3$s
     ExecStop=ip address delete %2$s dev lo
     [Install]
     WantedBy=multi-user.target
     END
     systemctl enable --now %1$s
+    %4$s
     """
         .formatted(
             unitName(vip) + ".service",
             address + (ipv4 ? "/32" : "/128"),
-            ipv4 ? HIDE_FROM_ARP : "",
-            ipv4 ? "scope host" : "nodad preferred_lft 0");
+            "ExecStart=" + String.join("\nExecStart=", start),
+            String.join("\n", start));
   }
 }

@@ -84,11 +84,13 @@ class InitTest {
     NewClusterTemplate pair = interview(both, null);
     assertThat(pair.configuration(false))
         .contains("lb_kind DR", "real_server 192.0.2.11 80", "real_server 192.0.2.12 80");
-    assertThat(pair.remainingSteps(Path.of("sluice.conf"), false))
+    assertThat(pair.remainingSteps(Path.of("sluice.conf"), false, false))
         .contains("sluice drain machine")
         .doesNotContain("paste");
-    assertThat(interview(both + " --server 192.0.2.21", null).remainingSteps(Path.of("x"), false))
-        .contains("paste this into a root shell on 192.0.2.21.");
+    assertThat(
+            interview(both + " --server 192.0.2.21", null)
+                .remainingSteps(Path.of("x"), false, false))
+        .contains("paste this into a shell on 192.0.2.21.");
   }
 
   @Test
@@ -102,8 +104,8 @@ class InitTest {
                 .forIpvs()
                 .diagnostics())
         .allMatch(d -> d.severity() == Diagnostic.Severity.INFO);
-    assertThat(pair.remainingSteps(Path.of("x"), true))
-        .contains("paste this into a root shell", "ip daddr 192.0.2.10 tcp dport { 80 } accept")
+    assertThat(pair.remainingSteps(Path.of("x"), true, false))
+        .contains("paste this into a shell", "ip daddr 192.0.2.10 tcp dport { 80 } accept")
         .doesNotContain("--drop-refusals");
   }
 
@@ -116,7 +118,7 @@ class InitTest {
     assertThat(loaded.diagnostics()).isEmpty();
     assertThat(loaded.configuration().trackers().programs().getFirst().checks()).hasSize(2);
     assertThat(pair.configuration(false).lines()).hasSizeLessThanOrEqualTo(20);
-    assertThat(pair.remainingSteps(folder, false))
+    assertThat(pair.remainingSteps(folder, false, false))
         .contains("start nginx")
         .doesNotContain("each server");
 
@@ -132,7 +134,7 @@ class InitTest {
     assertThat(loaded.diagnostics()).isEmpty();
     assertThat(loaded.configuration().vrrpInstances()).hasSize(1);
     assertThat(pair.configuration(false)).doesNotContain("virtual_server", "track_program");
-    assertThat(pair.remainingSteps(folder, false))
+    assertThat(pair.remainingSteps(folder, false, false))
         .contains("track_script")
         .doesNotContain("each server");
 
@@ -153,19 +155,19 @@ class InitTest {
   @Test
   void onlyServersOfDirectRoutingDropRefusals() {
     String options = PAIR + "--vip 192.0.2.10 --server 192.0.2.21 --port 80,443";
-    assertThat(interview(options, null).remainingSteps(folder, false))
+    assertThat(interview(options, null).remainingSteps(folder, false, false))
         .contains(
             "--drop-refusals 80,443", "ip saddr 192.0.2.10 ip dscp != 7 tcp sport { 80, 443 }");
-    assertThat(interview(options + " --method NAT", null).remainingSteps(folder, false))
+    assertThat(interview(options + " --method NAT", null).remainingSteps(folder, false, false))
         .doesNotContain("refusals");
   }
 
   @Test
   void fullNatComesWithAWarning() {
     String options = PAIR + "--vip 192.0.2.10 --server 192.0.2.21";
-    assertThat(interview(options + " --method FNAT", null).remainingSteps(folder, false))
+    assertThat(interview(options + " --method FNAT", null).remainingSteps(folder, false, false))
         .contains("limit all clients as one machine");
-    assertThat(interview(options, null).remainingSteps(folder, false))
+    assertThat(interview(options, null).remainingSteps(folder, false, false))
         .doesNotContain("as one machine");
   }
 
@@ -173,7 +175,7 @@ class InitTest {
   void eachFirewallOpensTheSyncPortForUdp() {
     assertThat(
             interview(PAIR + "--vip 192.0.2.10 --server 192.0.2.21", null)
-                .remainingSteps(folder, false))
+                .remainingSteps(folder, false, false))
         .contains(
             "ip saddr { 192.0.2.11, 192.0.2.12 } udp dport 8849 accept",
             "--add-port=8849/udp",

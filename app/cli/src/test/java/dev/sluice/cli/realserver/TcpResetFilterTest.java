@@ -51,7 +51,7 @@ class TcpResetFilterTest {
   void theScriptHasAUnitForTheRule() {
     String commands = new TcpResetDropRule(VIP, List.of(80, 443)).commands();
     assertThat(script("--drop-refusals=443,80", "--drop-refusals=80").out())
-        .startsWith(script().out())
+        .startsWith(script().out().replaceFirst("SCRIPT\n$", ""))
         .contains("ExecStart=nft '" + commands + "'\n")
         .contains("systemctl restart vip-192.0.2.10-refusals.service");
     assertThat(script().out()).doesNotContain("nft");

@@ -25,7 +25,7 @@ public final class HiddenVipRemedy {
             .formatted(server, others ? " and the others" : "", vip, tunnel ? " --tunnel" : "");
     return tunnel
         ? "after installing sluice, " + there
-        : "sluice realserver script %s | ssh root@%s sh; or, with sluice %s"
+        : "sluice realserver script %s | ssh %s sh; or, with sluice %s"
             .formatted(vip, server, there);
   }
 }

@@ -162,7 +162,7 @@ class SymptomExplainerTest {
             SymptomServerFacts.UNKNOWN);
     assertThat(explain(symptom, context.withProbeResult(ServerProbeResult.Direct.SILENT)).remedy())
         .isEqualTo(
-            "sluice realserver script 192.0.2.1 | ssh root@10.0.0.11 sh; or, with sluice on 10.0.0.11: sluice realserver add 192.0.2.1 --persist");
+            "sluice realserver script 192.0.2.1 | ssh 10.0.0.11 sh; or, with sluice on 10.0.0.11: sluice realserver add 192.0.2.1 --persist");
     assertThat(
             explain(symptom, context.withProbeResult(ServerProbeResult.Direct.OWN_ADDRESS_ONLY))
                 .remedy())
@@ -218,7 +218,7 @@ class SymptomExplainerTest {
         .satisfies(e ->
             assertThat(e.remedy())
                 .isEqualTo(
-                    "sluice realserver script 192.0.2.1 | ssh root@10.0.0.12 sh; or, with sluice on 10.0.0.12: sluice realserver add 192.0.2.1 --persist"));
+                    "sluice realserver script 192.0.2.1 | ssh 10.0.0.12 sh; or, with sluice on 10.0.0.12: sluice realserver add 192.0.2.1 --persist"));
   }
 
   /**
@@ -304,7 +304,7 @@ class SymptomExplainerTest {
   void serversThatFailTheirChecksAreNotTakenForAlive() {
     SymptomNetworkContext down =
         SymptomNetworkContext.UNKNOWN.withServers(
-            new SymptomServerFacts(true, false, false, List.of()));
+            new SymptomServerFacts(true, false, false, false, List.of()));
     for (ForwardingMethod method : ForwardingMethod.values()) {
       Scope scope = scope("192.0.2.1", method, true, "10.0.0.11");
       for (Symptom symptom :
@@ -332,7 +332,7 @@ class SymptomExplainerTest {
     Scope scope = scope("192.0.2.1", ForwardingMethod.FULLNAT, true, "10.0.0.11");
     SymptomNetworkContext checked =
         SymptomNetworkContext.UNKNOWN.withServers(
-            new SymptomServerFacts(false, true, false, List.of(ip("10.0.0.9"))));
+            new SymptomServerFacts(false, true, false, false, List.of(ip("10.0.0.9"))));
     for (Symptom symptom :
         List.of(new Symptom.Refused(scope, TRIED), new Symptom.Unanswered(scope, TRIED, true))) {
       SymptomExplanation e = explain(symptom, checked);
@@ -365,13 +365,24 @@ class SymptomExplainerTest {
     Scope scope = scope("192.0.2.1", ForwardingMethod.DR, false, "10.0.0.12");
     SymptomNetworkContext director =
         SymptomNetworkContext.UNKNOWN.withServers(
-            new SymptomServerFacts(false, true, true, List.of()));
+            new SymptomServerFacts(false, true, true, false, List.of()));
     for (Symptom symptom :
         List.of(new Symptom.Unanswered(scope, TRIED, true), new Symptom.Returning(scope, TRIED))) {
       assertThat(explain(symptom, director).remedy())
           .startsWith("on 10.0.0.12: start sluice")
           .doesNotContain("realserver");
     }
+  }
+
+  @Test
+  void natAmongDirectorsIsNotAdvisedARoute() {
+    Scope scope = scope("192.0.2.1", ForwardingMethod.NAT, false, "10.0.0.12");
+    SymptomNetworkContext nodes =
+        SymptomNetworkContext.UNKNOWN.withServers(
+            new SymptomServerFacts(false, true, false, true, List.of()));
+    assertThat(explain(new Symptom.Unanswered(scope, TRIED, true), nodes).remedy())
+        .contains("lb_kind FNAT", "IPVS", "lb_kind DR")
+        .doesNotContain("route replace");
   }
 
   @Test
