@@ -47,6 +47,8 @@ if [ -n "${more_packages:-}" ]; then
   DEBIAN_FRONTEND=noninteractive chroot "$debian" sh -c "trap 'rm /usr/sbin/policy-rc.d' EXIT
     dpkg -s $more_packages || { apt-get update && apt-get install -y --no-install-recommends $more_packages; }" \
     >"$base/apt.log" 2>&1 || skip "$more_packages cannot be fetched: $(tail -1 "$base/apt.log")"
+  # All trials share this root, so the one that needs these services turns them on.
+  chroot "$debian" systemctl disable firewalld NetworkManager NetworkManager-wait-online >/dev/null 2>&1
 fi
 
 # check WHAT COMMAND...: whether it succeeds within some time.
