@@ -213,10 +213,10 @@ final class DaemonRequestHandler implements DaemonApi {
       case Request.ProbeVips(var probes) ->
           withEngine(
               clientNetns,
-              _ ->
+              e ->
                   Answer.of(
                       VipAcceptanceProber.send(
-                          probes, queryReloader(r -> r.rolloutPreview().vips()))));
+                          probes, queryReloader(r -> r.rolloutPreview().vips()), e.localPorts())));
       case Request.Revise revise ->
           withEngine(clientNetns, e -> Answer.of(e.subsystems.revisions.revise(revise.rollout())));
       case Request.DiffPeers _ -> withEngine(clientNetns, e -> Answer.of(e.compareWithPeers()));

@@ -160,7 +160,7 @@ final class EffectExecutor {
     try {
       vipProbes.start(
           System.nanoTime(),
-          () -> VipAcceptanceProber.send(probes, vips).results(),
+          () -> VipAcceptanceProber.send(probes, vips, List.of()).results(),
           notSent,
           subsystems.core::execute,
           deliver);

@@ -9,6 +9,7 @@ import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.reload.ClientLossMonitor;
 import dev.sluice.daemon.reload.KeyFileSnapshot;
+import dev.sluice.daemon.reload.PlanDifference;
 import dev.sluice.daemon.reload.ServiceImpactAnalyzer;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.override.OverrideFormatter;
@@ -192,8 +193,8 @@ final class RunningConfiguration {
    */
   void monitorClientLoss(ClientLossMonitor.Change change) {
     var impacts =
-        ServiceImpactAnalyzer.between(
-            plan(change.before()), plan(change.after()), change.duplicated());
+        ServiceImpactAnalyzer.find(
+            new PlanDifference(plan(change.before()), plan(change.after())), change.duplicated());
     subsystems.core.execute(() -> subsystems.lossMonitor.onChange(change, impacts));
   }
 

@@ -42,6 +42,7 @@ import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.linux.ObjectNames;
 import dev.sluice.linux.netlink.RtnetlinkClient;
 import dev.sluice.linux.state.StateFile;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.report.dump.KeepalivedDumpSnapshot;
 import dev.sluice.report.history.FailoverTracker;
 import dev.sluice.report.history.ProblemHistory;
@@ -65,6 +66,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -399,7 +401,19 @@ final class SubsystemRequestHandler implements CommandTextProvider.DaemonState {
    */
   List<String> describeFileProblems() {
     // Use the long timeout, because a timeout here would fail a reload that has been applied.
-    return core.call(this::fileProblems).stream().map(Problem::sentence).toList();
+    return core.call(() ->
+        Stream.concat(
+                fileProblems().stream().map(Problem::sentence),
+                Stream.of(subsystems.director.view().planeFault())
+                    .filter(fault -> fault.contains(DataPlane.LeftOut.NOT_GROWN)))
+            .toList());
+  }
+
+  List<DataPlane.LocalPorts> localPorts() {
+    return core.call(() -> {
+      DataPlane plane = subsystems.plane.get();
+      return plane == null ? List.of() : plane.localPorts();
+    });
   }
 
   private List<Problem> fileProblems() {

@@ -165,6 +165,11 @@ public record RuntimeDir(Path directory, Path state) {
     return state.resolve("rollout-incomplete");
   }
 
+  /** Returns the file that a command locks while it changes all directors. */
+  public Path rolloutLock() {
+    return directory.resolve("rollout.lock");
+  }
+
   /** Returns the copy of the configuration file that was applied last. */
   public Path runningFile() {
     return state.resolve("running.conf");

@@ -98,6 +98,8 @@ class ApplyAllTest {
     assertThat(beside(lb2, "servers/first")).doesNotExist();
     assertThat(lb2.runCommand("status").out()).has(phrases("192.0.2.22:80"));
     Path edits = lab.folder("edits");
+    ExternalCommand.Result cutOff = edit(lb1, edits, "", "servers/second", "--ssh=false");
+    assertThat(cutOff.err()).contains("lb2: it cannot be reached").doesNotContain("editing");
     ExternalCommand.Result typo = edit(lb1, edits, "s/22 80 {/& wieght 2/", "servers/second", ssh);
     assertThat(typo.status()).as(typo.err()).isEqualTo(1);
     String kept = typo.err().lines().findFirst().orElseThrow().replaceFirst("^[^/]*", "");

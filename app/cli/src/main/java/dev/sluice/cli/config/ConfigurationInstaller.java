@@ -1,5 +1,6 @@
 package dev.sluice.cli.config;
 
+import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.rollout.Readers;
@@ -8,52 +9,70 @@ import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.cli.rollout.UndoneChangeCheck;
 import dev.sluice.cli.rollout.WorkingCopy;
-import dev.sluice.daemon.reload.ConfigFileReplacer;
+import dev.sluice.daemon.reload.AcceptedConfigStore;
+import dev.sluice.daemon.reload.MainFileInstallation;
 import dev.sluice.linux.FileError;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.Optional;
 
 /**
  * Activates another configuration file on the local daemon, for {@code sluice apply} and {@code
  * sluice rollback}.
  *
- * <p>The file always runs on trial first, which means that the daemon reverts it after a timeout.
- * Only when the daemon has accepted the file does {@link ConfigFileReplacer} write it over the
- * daemon's own file, and a reload then ends the trial. So an invalid file is never installed.
- *
  * @param force whether to apply the file even if it would leave nothing running, or if an error in
  *     it would remove a running instance, service or server
  */
 record ConfigurationInstaller(Subcommand.Context context, boolean force) {
-  /**
-   * The length of the trial during which the file is written. If this command dies meanwhile, the
-   * previous configuration returns.
-   */
-  private static final Duration INSTALL_TIMEOUT = Duration.ofSeconds(60);
-
-  /** Activates a file on trial for the given time, without installing it. */
-  ReloadAnswer startTrial(Path file, Duration time, boolean mayUndo) {
-    try (var candidateFile = CandidateFile.of(file, context.runtime())) {
-      checkUndoneChanges(file, candidateFile, mayUndo);
-      return startTrial(candidateFile, time);
+  /** Copies a file into the runtime directory. */
+  static MainFileInstallation stage(Path file, RuntimeDir runtime) {
+    byte[] text;
+    try {
+      text = Files.readAllBytes(file);
+    } catch (IOException e) {
+      throw CommandException.failed("cannot read " + file + ": " + FileError.reason(e));
+    }
+    try {
+      return new MainFileInstallation(runtime, file.toString(), text);
+    } catch (AccessDeniedException e) {
+      throw CommandException.failed(
+          "only root and the daemon's user may pass it another configuration: run this as root");
+    } catch (IOException e) {
+      // If no daemon runs, this request throws and reports that as the real cause.
+      var _ = DaemonClient.status(runtime);
+      throw CommandException.failed(
+          "cannot pass the daemon %s: cannot write to %s: %s"
+              .formatted(file, runtime.directory(), FileError.reason(e)));
     }
   }
 
-  private ReloadAnswer startTrial(CandidateFile candidateFile, Duration time) {
-    int seconds = Math.toIntExact(Math.min(time.toSeconds(), Integer.MAX_VALUE));
-    return send(new Request.Apply(candidateFile.candidate(), seconds, force));
+  /** Activates a file on trial for the given time, without installing it. */
+  ReloadAnswer startTrial(Path file, Duration time, boolean mayUndo) {
+    try (var staged = stage(file, context.runtime())) {
+      checkUndoneChanges(file, staged, mayUndo);
+      int seconds = Math.toIntExact(Math.min(time.toSeconds(), Integer.MAX_VALUE));
+      return send(new Request.Apply(staged.candidate(), seconds, force));
+    }
   }
 
   /** Activates a file and installs it as the daemon's configuration file. */
   ReloadAnswer install(Path file, boolean mayUndo) {
-    try (var candidateFile = CandidateFile.of(file, context.runtime())) {
-      checkUndoneChanges(file, candidateFile, mayUndo);
-      ReloadAnswer response = install(file, candidateFile, Readers.of(file));
+    try (var staged = stage(file, context.runtime())) {
+      checkUndoneChanges(file, staged, mayUndo);
+      Path installed = Path.of(configFile());
+      Optional<String> warning =
+          Files.isReadable(installed) && Arrays.equals(Files.readAllBytes(installed), staged.text())
+              ? Optional.empty()
+              : new AcceptedConfigStore(context.runtime()).overwriteWarning(installed);
+      ReloadAnswer response = install(staged, installed, Readers.of(file), warning);
       if (response.isApplied()) {
         WorkingCopy.at(file)
-            .ifPresent(copy ->
-                copy.onMainFileApplied(candidateFile.text(), context.terminal().err()::println));
+            .ifPresent(
+                copy -> copy.onMainFileApplied(staged.text(), context.terminal().err()::println));
       }
       return response;
     } catch (IOException e) {
@@ -66,48 +85,36 @@ record ConfigurationInstaller(Subcommand.Context context, boolean force) {
    * installed file.
    */
   ReloadAnswer restore(Path copy) {
-    try (var candidateFile = CandidateFile.of(copy, context.runtime())) {
-      return install(copy, candidateFile, Readers.EVERYBODY);
+    try (var staged = stage(copy, context.runtime())) {
+      Path installed = Path.of(configFile());
+      var store = new AcceptedConfigStore(context.runtime());
+      return install(staged, installed, Readers.EVERYBODY, store.rollbackWarning(installed));
     }
   }
 
-  private void checkUndoneChanges(Path file, CandidateFile candidateFile, boolean mayUndo) {
+  private void checkUndoneChanges(Path file, MainFileInstallation staged, boolean mayUndo) {
     UndoneChangeCheck.checkLocally(
         file,
-        candidateFile.text(),
+        staged.text(),
         this::configFile,
         context.runtime(),
         mayUndo,
         context.terminal().err()::println);
   }
 
-  private ReloadAnswer install(Path file, CandidateFile candidateFile, Readers readers) {
-    ReloadAnswer trialResponse = startTrial(candidateFile, INSTALL_TIMEOUT);
-    if (!trialResponse.isApplied()) {
-      return trialResponse;
-    }
-    String configFile = configFile();
+  private ReloadAnswer install(
+      MainFileInstallation staged, Path installed, Readers readers, Optional<String> warning) {
     try {
-      var fileInstaller = ConfigFileReplacer.of(configFile);
-      fileInstaller.restrictReaders(readers, context.runtime());
-      fileInstaller.install(candidateFile.text());
+      ReloadAnswer response = staged.install(installed, readers, force, this::send);
+      warning
+          .filter(_ -> response.isApplied())
+          .ifPresent(text -> context.terminal().err().println("warning: " + text));
+      return response;
     } catch (IOException e) {
-      ReloadAnswer _ = send(new Request.Rollback());
       throw CommandException.failed(
-          "cannot install "
-              + file
-              + " as "
-              + configFile
-              + ": "
-              + FileError.reason(e)
-              + "; the previous configuration stays active");
+          "cannot install %s as %s: %s; the previous configuration stays active"
+              .formatted(staged.candidate().name(), installed, FileError.reason(e)));
     }
-    // The daemon's own file has the new content, so a forced reload makes the change permanent
-    // and ends the trial.
-    ReloadAnswer reloadResponse = send(new Request.Reload(true));
-    return reloadResponse.isApplied()
-        ? reloadResponse.with(trialResponse.changes())
-        : reloadResponse;
   }
 
   /** Returns the path of the daemon's configuration file. */

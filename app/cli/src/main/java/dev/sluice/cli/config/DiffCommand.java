@@ -71,7 +71,7 @@ public final class DiffCommand implements Subcommand {
       answer = DaemonClient.request(context.runtime(), new Request.Diff(null), DiffAnswer.class);
     } else {
       Path path = OptionParsers.path("diff", file);
-      try (var candidateFile = CandidateFile.of(path, context.runtime());
+      try (var candidateFile = ConfigurationInstaller.stage(path, context.runtime());
           var includes = new CandidateIncludes(context.runtime(), candidateFile.candidate())) {
         includes.stageSiblingIncludes(
             path,

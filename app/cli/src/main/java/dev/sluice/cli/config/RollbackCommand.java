@@ -37,7 +37,7 @@ public final class RollbackCommand implements Subcommand {
                 + " after a reload or a restart. The replaced file is kept as FILE.previous, so a"
                 + " second rollback undoes the first.",
             "With --all, it undoes the last 'apply --all' on every director, with the"
-                + " included files. It runs the same checks and trial as 'apply --all', except"
+                + " included and copied files. It runs the same checks and trial as 'apply --all', except"
                 + " that a loss of clients does not stop it. A second 'rollback --all' has no"
                 + " further effect.")
         .footer(

@@ -114,10 +114,12 @@ final class AgentProcessSession implements RolloutAgentSession {
         + ")"
         + switch (process.exitValue()) {
           case EXIT_SSH_FAILED ->
-              "; --ssh sets the user, port or key, as in --ssh 'ssh -l admin' --sudo";
+              "; ssh must work for root, or for the user who runs sudo; --ssh sets another user, port or key";
           case EXIT_COMMAND_NOT_FOUND -> "; ssh must be installed here, and sluice there";
           default ->
-              lastError.startsWith("sudo:") ? "; sudo must allow sluice without a password" : "";
+              lastError.startsWith("sudo:")
+                  ? "; allow it there in /etc/sudoers.d/sluice: USER ALL=(root) NOPASSWD: /usr/bin/sluice apply --agent -"
+                  : "";
         };
   }
 

@@ -8,10 +8,12 @@ import dev.sluice.api.rollout.RolloutAnswer;
 import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.InterruptionNotice;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.cli.command.Terminal;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.process.TerminalSignals;
 import java.io.Console;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -66,8 +68,10 @@ public record EditCall(ParseResult line, Subcommand.Context context) {
   }
 
   private EditFolder checkOut(RolloutCall rollout) throws IOException {
+    Step.State state;
+    FileSet files;
     try (RolloutAgentSession agent = rollout.connectLocally()) {
-      Step.State state = agent.request(Step.Plain.LOOK, Step.State.class);
+      state = agent.request(Step.Plain.LOOK, Step.State.class);
       KnownRevisions revisions = state.revisions();
       if (revisions != null && !revisions.missed().isEmpty() && !line.hasMatchedOption("--force")) {
         throw CommandException.failed(
@@ -75,9 +79,20 @@ public record EditCall(ParseResult line, Subcommand.Context context) {
                 + revisions.missed().getFirst().command()
                 + "' first");
       }
-      return EditFolder.create(
-          parentFolder(), state.running(), agent.request(Step.Plain.READ_FILES, FileSet.class));
+      files = agent.request(Step.Plain.READ_FILES, FileSet.class);
     }
+    rollout.requireReachable(state.running());
+    for (Path kept : EditFolder.keptEdits(parentFolder(), state.running().configFile())) {
+      context
+          .terminal()
+          .err()
+          .println(
+              rollout
+                  .login()
+                  .complete(
+                      "an earlier edit is kept; to continue it instead: sluice edit " + kept));
+    }
+    return EditFolder.create(parentFolder(), state.running(), files);
   }
 
   private Path parentFolder() {
@@ -113,7 +128,9 @@ public record EditCall(ParseResult line, Subcommand.Context context) {
           status = ExitCode.FAILED;
           break;
         }
-        RolloutAnswer outcome = rollout.rollOut(main);
+        RolloutAnswer outcome =
+            InterruptionNotice.during(
+                terminal, () -> keptMessage(rollout, main, false), () -> rollout.rollOut(main));
         status = RolloutCall.exitStatus(outcome);
         installed = outcome.result() == RolloutResult.DONE;
         if (installed && outcome.left().isEmpty()) {
@@ -125,20 +142,18 @@ public record EditCall(ParseResult line, Subcommand.Context context) {
         status = e.exitCode();
       }
     } while (status != ExitCode.OK && wantsToEditAgain());
-    terminal
-        .err()
-        .println(
-            rollout.withLoginOptions("your edit is kept; to continue: sluice edit " + main)
-                + repeatedOptions(installed));
+    terminal.err().println(keptMessage(rollout, main, installed));
     return status;
   }
 
   /**
-   * Returns the options without which a continued edit would be refused, or would do less. An edit
-   * that is already installed continues with the directors that were skipped.
+   * Says how to continue, with the options without which that would be refused, or would do less.
+   * An edit that is already installed continues with the directors that were skipped.
    */
-  private String repeatedOptions(boolean installed) {
-    var text = new StringBuilder();
+  private String keptMessage(RolloutCall rollout, Path main, boolean installed) {
+    var text =
+        new StringBuilder(
+            rollout.login().complete("your edit is kept; to continue: sluice edit " + main));
     for (String option : installed ? List.of("--copy") : List.of("--copy", "--skip")) {
       for (String value : line.matchedOptionValue(option, List.<String>of())) {
         text.append(" %s '%s'".formatted(option, value.replace("'", "'\\''")));
@@ -182,9 +197,10 @@ public record EditCall(ParseResult line, Subcommand.Context context) {
             .filter(value -> !value.isBlank())
             .findFirst()
             .orElse(DEFAULT_EDITOR);
-    var command = new ArrayList<>(List.of("/bin/sh", "-c", editor + " \"$@\"", "sh"));
+    var command =
+        new ArrayList<>(List.of("/bin/sh", "-c", "trap : INT QUIT; " + editor + " \"$@\"", "sh"));
     files.forEach(file -> command.add(file.toAbsolutePath().toString()));
-    try {
+    try (var _ = new TerminalSignals()) {
       return new ProcessBuilder(command).inheritIO().start().waitFor() == 0;
     } catch (IOException e) {
       throw CommandException.failed("cannot start the editor: " + e.getMessage());

@@ -33,7 +33,8 @@ import java.util.stream.Stream;
  */
 record EditFolder(WorkingCopy copy, CopyBase.Checkout checkout, ConfigTree tree) {
   /** Matches the backup, swap and lock files of editors, and sluice's own record. */
-  private static final Pattern NO_CONFIGURATION = Pattern.compile("[.#].*|.*(~|\\.bak|\\.save)");
+  private static final Pattern NO_CONFIGURATION =
+      Pattern.compile("[.#].*|.*(~|\\.(bak|orig|save(\\.\\d+)?))|DEADJOE");
 
   /** Copies the active files into a new folder below {@code parent}. */
   static EditFolder create(Path parent, RunningFiles running, FileSet files) throws IOException {
@@ -62,6 +63,16 @@ record EditFolder(WorkingCopy copy, CopyBase.Checkout checkout, ConfigTree tree)
         // A kept edit has this number.
       }
     }
+  }
+
+  /** Returns the main files of the edits below {@code parent} that were never finished. */
+  static List<Path> keptEdits(Path parent, String configFile) {
+    return Stream.ofNullable(parent.toFile().listFiles())
+        .flatMap(Stream::of)
+        .map(root -> Path.of(root.getPath(), configFile))
+        .filter(main -> of(main).filter(folder -> !folder.changedNames().isEmpty()).isPresent())
+        .sorted()
+        .toList();
   }
 
   /** Returns the folder whose main file this is, or empty for any other file. */
@@ -104,17 +115,34 @@ record EditFolder(WorkingCopy copy, CopyBase.Checkout checkout, ConfigTree tree)
   /** Parses the copy. A new {@code include} line also finds the files that exist on this host. */
   LoadResult parse(ConfigEnvironment environment) {
     LoadResult loaded = tree.open(copy.file().toString()).read(environment);
-    boolean adopted = false;
-    for (Path match : loaded.text().unreadMatches()) {
-      String name = FileText.nameOf(match, tree.main());
-      try {
-        adopted |= !checkout.unloaded().contains(name) && adopt(name);
-      } catch (IOException e) {
-        throw CommandException.failed(
-            "cannot write " + tree.copyOf(name) + ": " + FileError.reason(e));
+    boolean changed = false;
+    try {
+      for (Path match : loaded.text().unreadMatches()) {
+        String name = FileText.nameOf(match, tree.main());
+        changed |= !checkout.unloaded().contains(name) && adopt(name);
       }
+      for (Path included : loaded.text().checksums().keySet().stream().skip(1).toList()) {
+        changed |= hideBackup(FileText.nameOf(included, tree.main()));
+      }
+    } catch (IOException e) {
+      throw CommandException.failed("cannot write to " + tree.root() + ": " + FileError.reason(e));
     }
-    return adopted ? parse(environment) : loaded;
+    return changed ? parse(environment) : loaded;
+  }
+
+  /** Gives a file that the editor has left behind a name that no include pattern matches. */
+  private boolean hideBackup(String name) throws IOException {
+    Path file = tree.copyOf(name);
+    String fileName = String.valueOf(file.getFileName());
+    boolean isBackup =
+        NO_CONFIGURATION.matcher(fileName).matches()
+            && !fileName.startsWith(".")
+            && copy.base().files().find(name).isEmpty()
+            && (checkout.unloaded().contains(name) || !Files.exists(tree.installed(name)));
+    if (isBackup) {
+      AtomicFile.renameSynced(file, file.resolveSibling("." + fileName));
+    }
+    return isBackup;
   }
 
   /**

@@ -23,11 +23,14 @@ import dev.sluice.api.status.TrafficReport;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.daemon.reload.AcceptedConfigStore;
+import dev.sluice.daemon.reload.ReplacedFiles;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.UnixAccounts;
 import dev.sluice.linux.state.AtomicFile;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -35,10 +38,12 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,10 +78,10 @@ final class LocalRolloutAgentHost implements RolloutAgentHost {
 
   @Override
   public boolean lock() {
-    Path file = runtime.directory().resolve("rollout.lock");
+    Path file = runtime.rolloutLock();
     if (Files.exists(runtime.directory()) && !Files.isWritable(runtime.directory())) {
       throw CommandException.failed(
-          "only root may change the configuration: log in as root, or add --sudo");
+          "only root may change the configuration: run the command with sudo, or add --sudo");
     }
     try {
       ControlClient.open(runtime).close();
@@ -117,11 +122,17 @@ final class LocalRolloutAgentHost implements RolloutAgentHost {
   }
 
   @Override
-  public ChangePreview offer(Step.Offer offer) {
+  public ChangePreview offer(Step.Offer offer, List<String> replaced) {
     Candidate candidate = Candidate.ofRollout(offer.name());
     staged = true;
     removeOffered();
-    new CandidateIncludes(runtime, candidate).write(main(), offer.files().files());
+    String paths =
+        replaced.stream()
+            .map(name -> path(name).toAbsolutePath() + "\n")
+            .collect(Collectors.joining());
+    var files = new ArrayList<>(offer.files().files());
+    files.add(FileText.of(ReplacedFiles.LIST, paths.getBytes(StandardCharsets.UTF_8), true));
+    new CandidateIncludes(runtime, candidate).write(main(), files);
     return DaemonClient.request(
         runtime, new Request.Preview(candidate, offer.force()), ChangePreview.class);
   }
@@ -228,6 +239,16 @@ final class LocalRolloutAgentHost implements RolloutAgentHost {
                 SuppliedFiles.write(
                     files().referencedPath(name), file, Files.getOwner(runtime.directory())));
     return () -> change(path(name), undo::run);
+  }
+
+  @Override
+  public void settleReferenced(String name, boolean keepPrevious) {
+    change(path(name), () -> SuppliedFiles.settle(path(name), keepPrevious));
+  }
+
+  @Override
+  public Optional<SuppliedFile> readPrevious(String name) {
+    return onDisk("read", path(name), () -> SuppliedFiles.readPrevious(path(name), name));
   }
 
   @Override
@@ -385,6 +406,14 @@ final class LocalRolloutAgentHost implements RolloutAgentHost {
   }
 
   private static CommandException failure(String action, Path file, IOException e) {
-    return CommandException.failed("cannot " + action + " " + file + ": " + FileError.reason(e));
+    boolean needsRoot = e instanceof AccessDeniedException && UnixAccounts.effectiveUid() != 0;
+    return CommandException.failed(
+        "cannot "
+            + action
+            + " "
+            + file
+            + ": "
+            + FileError.reason(e)
+            + (needsRoot ? "; run the command with sudo" : ""));
   }
 }

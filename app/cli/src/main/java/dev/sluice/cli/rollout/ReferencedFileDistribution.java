@@ -1,6 +1,7 @@
 package dev.sluice.cli.rollout;
 
 import dev.sluice.api.rollout.Inspection;
+import dev.sluice.api.rollout.LastRollout;
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.api.rollout.SuppliedFile;
@@ -18,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -133,6 +135,9 @@ final class ReferencedFileDistribution {
               + " differs from the directors' file, and is not copied; to replace theirs, add --copy "
               + name);
     }
+    if (requested) {
+      source.ifPresent(file -> warnOfLostVersions(file, held));
+    }
     source
         .filter(file -> requested || mayTravelUnasked(file))
         .ifPresent(file ->
@@ -140,6 +145,28 @@ final class ReferencedFileDistribution {
                 .filter(p -> lacking.contains(p) || (requested && !isInstalled(file, held.get(p))))
                 .forEach(
                     p -> supplies.computeIfAbsent(p.member(), _ -> new ArrayList<>()).add(file)));
+  }
+
+  /** Warns if a requested copy would overwrite what somebody has done to the file last. */
+  private void warnOfLostVersions(SuppliedFile file, Map<RolloutParticipant, SuppliedFile> held) {
+    String name = file.text().name();
+    Map<RolloutParticipant, String> lost = new LinkedHashMap<>();
+    held.forEach((director, own) -> lost.put(director, own.text().checksum()));
+    lost.values().removeIf(file.text().checksum()::equals);
+    lost.forEach((director, checksum) -> {
+      Optional<LastRollout.Copy> last =
+          Stream.ofNullable(director.state().last())
+              .flatMap(record -> record.copies().stream())
+              .filter(copy -> copy.name().equals(name) && !checksum.equals(copy.before()))
+              .findFirst();
+      String prefix = "warning: " + director.name() + ": --copy " + name;
+      if (last.map(copy -> !checksum.equals(copy.after()))
+          .orElse(Set.copyOf(lost.values()).size() > 1)) {
+        notes.accept(prefix + " replaces a version of that director's own; a rollback restores it");
+      } else if (last.filter(copy -> file.text().checksum().equals(copy.before())).isPresent()) {
+        notes.accept(prefix + " undoes the last change of that file");
+      }
+    });
   }
 
   /** Returns the version of the director that runs the command, or else the only version. */

@@ -13,11 +13,9 @@ import dev.sluice.api.rollout.StoredRevision;
 import dev.sluice.api.rollout.SuppliedFile;
 import dev.sluice.cli.command.CommandException;
 import java.time.Instant;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,22 +75,13 @@ final class RolloutAgent {
    */
   private String previousWarning = "";
 
-  /** The referenced files that are installed for the trial. */
-  private List<SuppliedFile> supplied = List.of();
-
-  /** The names of the referenced files that this director had before the change. */
-  private List<String> present = List.of();
-
-  /** The actions that remove the added referenced files again, until they are confirmed. */
-  private final Deque<Runnable> undoSupplied = new ArrayDeque<>();
-
-  /** The actions that restore the replaced referenced files, until the new ones are confirmed. */
-  private final Deque<Runnable> undoReplaced = new ArrayDeque<>();
+  private final CopiedFiles copies;
 
   private record Change(Step.Offer offer, ChangePreview preview, RolloutFileComparison files) {}
 
   RolloutAgent(RolloutAgentHost host) {
     this.host = host;
+    this.copies = new CopiedFiles(host);
   }
 
   /** Executes a step and returns its response. */
@@ -106,7 +95,9 @@ final class RolloutAgent {
       case Step.Plain.READ_FILES -> CatchUpPlan.read(host, requireEarlierStep(state));
       case Step.Plain.READ_HISTORY -> new StoredRevision.History(host.history());
       case Step.ReadReferenced(String name) -> host.readReferenced(name);
-      case Step.Supply(List<SuppliedFile> files) -> supply(files);
+      case Step.Supply(List<SuppliedFile> files) ->
+          copies.supply(files, inspection(), this::offerAgain);
+      case Step.Plain.RESTORE_COPIES -> restoreCopies();
       case Step.Revise(var rollout) -> runStep(() -> host.revise(rollout));
       case Step.WriteKey(FileText key) -> runStep(() -> writeKey(key));
       case Step.ReplaceKey(FileText key) ->
@@ -128,52 +119,31 @@ final class RolloutAgent {
   void endTrial() {
     try {
       // The daemon reads its keys again when the trial ends, and uses added scripts until then.
-      takeBack(undoReplaced);
+      copies.takeBackReplaced();
     } finally {
       try {
         if (ownsTrials && isOnTrial()) {
           host.endTrial();
         }
       } finally {
-        takeBack(undoSupplied);
+        copies.takeBackAdded();
       }
     }
   }
 
-  private static void takeBack(Deque<Runnable> undo) {
-    while (!undo.isEmpty()) {
-      undo.pop().run();
-    }
+  private Inspection inspection() {
+    return requireEarlierStep(requireEarlierStep(change).preview.inspection());
   }
 
-  /** Returns the names of the offer's referenced files that match a condition. */
-  private List<String> referenced(Predicate<Inspection.Reference> condition) {
-    Inspection inspection = requireEarlierStep(requireEarlierStep(change).preview.inspection());
-    return requireEarlierStep(inspection.references()).stream()
-        .filter(condition)
-        .map(Inspection.Reference::name)
-        .toList();
+  private Step.Restored restoreCopies() {
+    Step.State before = requireEarlierStep(state);
+    List<String> notes =
+        copies.restore(requireEarlierStep(before.last()).copies(), inspection(), before.running());
+    return new Step.Restored(offerAgain(), notes);
   }
 
-  /**
-   * Repeats the offer with the referenced files. The daemon can check a file only at its real path,
-   * so the files that nothing uses yet exist there for the duration of this step. The other files
-   * would take effect at once, and wait for the trial.
-   */
-  private Step.Offered supply(List<SuppliedFile> files) {
-    Change offered = requireEarlierStep(change);
-    List<String> unused = referenced(file -> !file.present() && !file.inUse());
-    present = referenced(Inspection.Reference::present);
-    supplied = files;
-    files.forEach(file -> host.requireWritable(file.text().name()));
-    try {
-      files.stream()
-          .filter(file -> unused.contains(file.text().name()))
-          .forEach(file -> undoSupplied.push(host.writeReferenced(file)));
-      return offer(offered.offer);
-    } finally {
-      takeBack(undoSupplied);
-    }
+  private Step.Offered offerAgain() {
+    return offer(requireEarlierStep(change).offer);
   }
 
   private Step.State open(boolean forChange) {
@@ -204,7 +174,7 @@ final class RolloutAgent {
 
   private Step.Offered offer(Step.Offer offer) {
     Step.State before = requireEarlierStep(state);
-    ChangePreview preview = host.offer(offer);
+    ChangePreview preview = host.offer(offer, copies.replacedNames());
     var files = new RolloutFileComparison(host, before, offer.files(), preview.strays());
     change = new Change(offer, preview, files);
     files.outdated().forEach(file -> host.requireWritable(file.name()));
@@ -223,7 +193,7 @@ final class RolloutAgent {
             foreign,
             files.withLoosePermissions().stream().map(FileText::name).toList(),
             countBrokenConnections(preview.departures()),
-            supplied.stream().map(file -> file.text().name()).toList());
+            copies.names());
     return new Step.Offered(
         preview, files.replaced(), files.editedOnDisk(), files.editedAndLoaded(), key, effects);
   }
@@ -239,13 +209,22 @@ final class RolloutAgent {
   }
 
   private Step.Inspected inspect(String salt) {
-    var inspection = requireEarlierStep(requireEarlierStep(change).preview.inspection());
+    Inspection inspection = inspection();
     var baseline = new HealthBaseline(host.health(), List.of());
     return new Step.Inspected(
-        SaltedFileDigests.of(host, inspection.compared(), salt),
+        SaltedFileDigests.of(this::readAfterChange, inspection.compared(), salt),
         baseline.outages(),
         baseline.symptoms(),
-        SaltedFileDigests.ofVrrpKeys(host, inspection.vrrpKeys(), salt));
+        SaltedFileDigests.ofVrrpKeys(this::readAfterChange, inspection.vrrpKeys(), salt));
+  }
+
+  private Optional<FileText> readAfterChange(String path) {
+    return copies
+        .files()
+        .map(SuppliedFile::text)
+        .filter(text -> requireEarlierStep(state).running().path(text.name()).equals(path))
+        .findFirst()
+        .or(() -> host.read(path));
   }
 
   private String keyFile() {
@@ -259,9 +238,21 @@ final class RolloutAgent {
   }
 
   private void begin(Step.Begin begin) {
-    record = requireEarlierStep(change).files.record(begin);
+    record = requireEarlierStep(change).files.record(begin, copies.record());
     if (gate == null) {
       storeRecord();
+      dropUnneededVersions();
+    }
+  }
+
+  /** Deletes what only a rollback of the earlier record needed, which may be private keys. */
+  private void dropUnneededVersions() {
+    LastRollout earlier = requireEarlierStep(state).last();
+    if (earlier != null && record != null) {
+      List<String> kept = record.copies().stream().map(LastRollout.Copy::name).toList();
+      earlier.copies().stream()
+          .filter(copy -> copy.before() != null && !kept.contains(copy.name()))
+          .forEach(copy -> host.settleReferenced(copy.name(), false));
     }
   }
 
@@ -291,9 +282,9 @@ final class RolloutAgent {
       throw CommandException.failed(ForeignIncludeCheck.refusal(running, foreign));
     }
     var before = new HealthBaseline(host.health(), faultsOnOtherDirectors);
-    for (SuppliedFile file : supplied) {
-      Deque<Runnable> undo = present.contains(file.text().name()) ? undoReplaced : undoSupplied;
-      undo.push(host.writeReferenced(file));
+    copies.write();
+    if (!copies.names().isEmpty() && !copies.restores() && !offered.offer.force()) {
+      requireUsableCopies(offered);
     }
     host.beginTrial(offered.offer, seconds);
     Inspection inspection = offered.preview.inspection();
@@ -301,6 +292,19 @@ final class RolloutAgent {
         new VipAcceptanceGate(
             inspection == null ? List.of() : inspection.vips(), before, host::probe);
     gate = new TrialHealthGate(offered.preview, before, vips, host.now());
+  }
+
+  /** The daemon can find the faults of a file that is in use only when the file is in place. */
+  private void requireUsableCopies(Change offered) {
+    List<String> faults =
+        Stream.ofNullable(host.offer(offered.offer, copies.replacedNames()).inspection())
+            .flatMap(inspection -> inspection.faults().stream())
+            .filter(fault -> fault.missing() && !fault.known())
+            .map(Inspection.Fault::text)
+            .toList();
+    if (!faults.isEmpty()) {
+      throw CommandException.failed(String.join("; ", faults));
+    }
   }
 
   private Step.Verdict verify() {
@@ -325,25 +329,24 @@ final class RolloutAgent {
     Change tried = requireEarlierStep(change);
     List<FileText> outdated = tried.files.outdated();
     storeRecord();
-    List<Runnable> added = List.copyOf(undoSupplied);
-    List<Runnable> replaced = List.copyOf(undoReplaced);
-    // From the first write on, the installed files may need the referenced files.
-    undoSupplied.clear();
-    undoReplaced.clear();
     try {
       outdated.forEach(host::write);
     } catch (CommandException e) {
-      // If no file was written, the previous rollback record still describes the disk.
+      // If no file was written, the previous rollback record still describes the disk. Otherwise
+      // the installed files may need the copied ones.
       if (tried.files.outdated().size() == outdated.size()) {
-        undoSupplied.addAll(added);
-        undoReplaced.addAll(replaced);
         restorePreviousRecord();
+      } else {
+        copies.confirm();
       }
       throw e;
     }
+    copies.confirm();
     tried.files.withLoosePermissions().forEach(host::restrict);
     tried.preview.strays().forEach(host::setAside);
     host.reload();
+    copies.removeObsolete();
+    dropUnneededVersions();
   }
 
   private Step.Aborted abort() {

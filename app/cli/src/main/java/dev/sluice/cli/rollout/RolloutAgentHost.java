@@ -43,8 +43,10 @@ interface RolloutAgentHost {
 
   /**
    * Lets the daemon validate the files without activating them, and returns what they would change.
+   *
+   * @param replaced the names of the referenced files that get other contents
    */
-  ChangePreview offer(Step.Offer offer);
+  ChangePreview offer(Step.Offer offer, List<String> replaced);
 
   void beginTrial(Step.Offer offered, int seconds);
 
@@ -87,6 +89,15 @@ interface RolloutAgentHost {
   /** Writes such a file, and returns an action that restores what was there before. */
   Runnable writeReferenced(SuppliedFile file);
 
+  /**
+   * Makes the version that {@link #writeReferenced} has replaced the previous one, or else deletes
+   * all earlier versions of the file.
+   */
+  void settleReferenced(String name, boolean keepPrevious);
+
+  /** Returns the version that {@link #settleReferenced} has kept. */
+  Optional<SuppliedFile> readPrevious(String name);
+
   void requireWritable(String name);
 
   /** Throws if the disk lacks space for this many bytes. */
@@ -116,7 +127,7 @@ interface RolloutAgentHost {
   /** Renames an included file to a hidden name, so that no include pattern matches it. */
   void setAside(String name);
 
-  /** Deletes a file of which {@link #keepRejected} has made a copy. */
+  /** Deletes a file. */
   void discard(String name);
 
   /**

@@ -5,6 +5,7 @@ import dev.sluice.api.ExitCode;
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.RolloutAnswer;
 import dev.sluice.api.rollout.RolloutResult;
+import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Declare;
@@ -23,8 +24,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -37,25 +36,9 @@ import picocli.CommandLine.ParseResult;
  * result.
  */
 public record RolloutCall(ParseResult line, Subcommand.Context context) {
-  private static final String SSH_TIMEOUT_OPTIONS = "-o ConnectTimeout=10 -o ServerAliveInterval=5";
 
   private static final int MAX_UNVERIFIED_SHOWN = 10;
   private static final Duration MAX_WATCH = Duration.ofHours(24);
-
-  /**
-   * Matches a command that runs ssh itself, as opposed to a wrapper script whose arguments are
-   * unknown.
-   */
-  private static final Pattern RUNS_SSH = Pattern.compile("(^|[\\s/'\"])ssh['\"]?(\\s|$)");
-
-  private static final Pattern ADVISED_COMMAND =
-      Pattern.compile("sluice (apply \\S+ --all|apply --from [\\w.-]+|rollback --all|edit /\\S+)");
-
-  /**
-   * The agent's arguments, which are all that a remote shell sees. File names and contents travel
-   * on standard input.
-   */
-  private static final List<String> AGENT_ARGUMENTS = List.of("apply", "--agent", "-");
 
   /** Declares {@code --all} and its options. */
   public static void declare(CommandSpec spec) {
@@ -65,7 +48,10 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
         "--ssh",
         "COMMAND",
         "with --all: use this instead of ssh, such as 'ssh -l admin -p 2222'");
-    Declare.flag(spec, "--sudo", "with --all: run sluice on the directors with 'sudo -n'");
+    Declare.flag(
+        spec,
+        "--sudo",
+        "with --all: run sluice on the directors with 'sudo -n'; not needed if this command runs under sudo");
     Declare.values(
         spec,
         "--skip",
@@ -249,7 +235,7 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
       DirectorSiteMap sites,
       RolloutOptions options,
       @Nullable Path rollbackFile) {
-    UnaryOperator<String> complete = text -> withLoginOptions(withRollbackFile(text, rollbackFile));
+    UnaryOperator<String> complete = text -> login().complete(withRollbackFile(text, rollbackFile));
     Terminal terminal = context.terminal();
     boolean json = OutputFormat.of(line) == OutputFormat.JSON;
     PrintStream out = json ? terminal.err() : terminal.out();
@@ -273,7 +259,10 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
       terminal.out().println(ApiJson.toJson(outcome));
     } else if (outcome.result() == RolloutResult.DONE
         || outcome.result() == RolloutResult.POSSIBLE) {
-      outcome.unverified().stream().limit(MAX_UNVERIFIED_SHOWN).forEach(out::println);
+      outcome.unverified().stream()
+          .limit(MAX_UNVERIFIED_SHOWN)
+          .flatMap(String::lines)
+          .forEach(out::println);
       if (outcome.unverified().size() > MAX_UNVERIFIED_SHOWN) {
         out.println(
             "and "
@@ -306,20 +295,38 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
     return file == null ? text : text.replace(command + "'", command + " " + file + "'");
   }
 
-  /**
-   * Adds this command's {@code --ssh} and {@code --sudo} to each command that the text recommends,
-   * which could not reach the directors otherwise.
-   */
-  String withLoginOptions(String text) {
-    return withLoginOptions(
-        text, line.matchedOptionValue("--ssh", (String) null), line.hasMatchedOption("--sudo"));
+  SshLogin login() {
+    return new SshLogin(
+        line.matchedOptionValue("--ssh", (String) null),
+        line.hasMatchedOption("--sudo"),
+        context.terminal().environment());
   }
 
-  static String withLoginOptions(String text, @Nullable String ssh, boolean sudo) {
-    String options =
-        (ssh == null ? "" : " --ssh=\"" + ssh.replaceAll("[\"$`\\\\]", "\\\\$0") + "\"")
-            + (sudo ? " --sudo" : "");
-    return ADVISED_COMMAND.matcher(text).replaceAll("$0" + Matcher.quoteReplacement(options));
+  /**
+   * Refuses an edit that could not reach a director in the end. A stopped daemon is only a warning,
+   * because the edit may remove that director.
+   */
+  void requireReachable(RunningFiles running) {
+    RolloutOptions options =
+        options().withSitesExpanded(DirectorSiteMap.of(running.members(), running.sites()));
+    List<Member> peers =
+        running.members().stream().filter(m -> !isLocal(m) && !options.skips(m)).toList();
+    try (var directors = new RolloutSessionPool(this::connect)) {
+      directors.connectAll(peers);
+      for (Member peer : peers) {
+        try {
+          var _ = directors.openReadOnly(peer);
+        } catch (CommandException e) {
+          if (e.exitCode() == ExitCode.FAILED && !options.force()) {
+            throw CommandException.failed(
+                e.getMessage()
+                    + "; fix that, or change only the others with --skip "
+                    + peer.name());
+          }
+          context.terminal().err().println("warning: " + e.getMessage());
+        }
+      }
+    }
   }
 
   private String summary(RolloutGoal goal, RolloutAnswer outcome, String firstStep) {
@@ -370,40 +377,8 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
     return new AgentProcessSession(localAgentCommand());
   }
 
-  @SuppressWarnings("SystemConsoleNull") // JDK 25 returns null if there is no terminal
   private RolloutAgentSession connect(Member member) {
-    if (isLocal(member)) {
-      return connectLocally();
-    }
-    String ssh = withTimeLimits(line.matchedOptionValue("--ssh", "ssh -T"));
-    if (RUNS_SSH.matcher(ssh).find()) {
-      return new SshAgentSession(
-          remoteAgentCommand(ssh + " -o BatchMode=yes", member), remoteAgentCommand(ssh, member));
-    }
-    // A wrapper script has no batch mode, and may prompt whenever there is a terminal.
-    return System.console() == null
-        ? new AgentProcessSession(remoteAgentCommand(ssh, member))
-        : new SshAgentSession(null, remoteAgentCommand(ssh, member));
-  }
-
-  private List<String> remoteAgentCommand(String ssh, Member member) {
-    // The local shell splits the operator's command, as for GIT_SSH_COMMAND.
-    var command =
-        new ArrayList<>(List.of("/bin/sh", "-c", ssh + " \"$@\"", "sh", member.address()));
-    command.addAll(sudo());
-    command.add("sluice");
-    command.addAll(AGENT_ARGUMENTS);
-    return command;
-  }
-
-  /**
-   * Appends timeouts to an ssh command. They come last, because ssh uses the first value of an
-   * option, so the operator's values win.
-   */
-  static String withTimeLimits(String ssh) {
-    return RUNS_SSH.matcher(ssh).find()
-        ? ssh.strip().replaceFirst("\\s+--$", "") + " " + SSH_TIMEOUT_OPTIONS
-        : ssh;
+    return isLocal(member) ? connectLocally() : login().connect(member);
   }
 
   /**
@@ -411,16 +386,14 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
    * revert the trial if this process is killed.
    */
   private List<String> localAgentCommand() {
-    List<String> command = new ArrayList<>(UnixAccounts.effectiveUid() == 0 ? List.of() : sudo());
+    List<String> command =
+        new ArrayList<>(
+            UnixAccounts.effectiveUid() != 0 && login().sudo() ? SshLogin.SUDO : List.of());
     command.addAll(ProcessCommandLine.withoutArguments());
-    command.addAll(AGENT_ARGUMENTS);
+    command.addAll(SshLogin.AGENT_ARGUMENTS);
     if (context.runtime().isExplicit()) {
       command.addAll(List.of("--runtime-dir", context.runtime().directory().toString()));
     }
     return command;
-  }
-
-  private List<String> sudo() {
-    return line.hasMatchedOption("--sudo") ? List.of("sudo", "-n") : List.of();
   }
 }

@@ -21,7 +21,7 @@ final class RolloutChangeFormatter {
 
   private RolloutChangeFormatter() {}
 
-  static RolloutAnswer.Director of(RolloutParticipant director) {
+  static RolloutAnswer.Director of(RolloutParticipant director, RolloutGoal goal) {
     List<String> changes = new ArrayList<>(director.preview().changes());
     SideEffects effects = director.offered().effects();
     for (String file : director.offered().replaced()) {
@@ -33,7 +33,8 @@ final class RolloutChangeFormatter {
         changes.add(director.path(file) + " differs");
       }
     }
-    director.copiedPaths().forEach(path -> changes.add(path + " is copied"));
+    String action = goal instanceof RolloutGoal.Rollback ? " is restored" : " is copied";
+    director.copiedPaths().forEach(path -> changes.add(path + action));
     if (director.lacksKey()) {
       changes.add(director.preview().keyFile() + " added");
     } else if (director.getsNewKey()) {

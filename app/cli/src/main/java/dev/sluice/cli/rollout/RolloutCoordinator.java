@@ -101,7 +101,7 @@ final class RolloutCoordinator {
       all.addAll(keys.check(blockers));
       leftOutNames.addAll(checked.left());
       untouched.addAll(checked.untouched());
-      all.forEach(director -> differences.add(RolloutChangeFormatter.of(director)));
+      all.forEach(director -> differences.add(RolloutChangeFormatter.of(director, goal)));
       RolloutChangeFormatter.print(differences, options.dryRun(), changeOutput);
       var rules = new RolloutSafetyRules(all, members, sites);
       check(rules);
@@ -130,7 +130,7 @@ final class RolloutCoordinator {
           "interrupted; the trial is rolled back, within 30 s on a director that cannot be reached";
       List<String> failures = runTrials(order, keys);
       return failures.isEmpty()
-          ? confirm(order, new Step.Begin(checked.number(), members))
+          ? confirm(order, new RolloutRevisionRules(goal, all).begin(checked.number(), members))
           : abort(order, Stream.concat(failures.stream(), keys.undo().stream()).toList());
     } catch (CommandException e) {
       blockers.refuseIfAny(List.of(reason(e)));
@@ -168,12 +168,14 @@ final class RolloutCoordinator {
     }
     var revisions = new RolloutRevisionRules(goal, all);
     revisions.check(blockers, options.allowUndo());
-    if (goal instanceof RolloutGoal.Apply apply && apply.origin().peer() == null) {
-      revisions
-          .upToDateDirector()
-          .ifPresent(director ->
-              UndoneChangeCheck.check(
-                  apply, director, directors, options.allowUndo(), blockers, changeOutput));
+    if (goal instanceof RolloutGoal.Apply apply) {
+      RolloutParticipant base =
+          apply.origin().peer() == null ? revisions.upToDateDirector().orElse(null) : null;
+      if (base != null) {
+        UndoneChangeCheck.check(
+            apply, base, directors, options.allowUndo(), blockers, changeOutput);
+      }
+      all.forEach(p -> UndoneChangeCheck.checkOwnChange(apply, p, base, directors, changeOutput));
     }
     blockers.refuseUnlessForced(rules.handEdits(goal, directors), remedyForHandEdits());
   }
@@ -216,7 +218,9 @@ final class RolloutCoordinator {
         }
       }
       if (goal instanceof RolloutGoal.Apply && !order.isEmpty()) {
-        new RolloutSyncCheck(all, members).verify(directors, blockers);
+        var sync = new RolloutSyncCheck(all, members);
+        sync.verify(directors, blockers);
+        sync.awaitNewPeers(directors).ifPresent(trials::addWarning);
       }
       // Verify again, because the first directors passed while the others still ran the old
       // configuration.

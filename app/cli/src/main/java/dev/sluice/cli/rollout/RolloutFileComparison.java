@@ -242,14 +242,22 @@ final class RolloutFileComparison {
    * Builds the record from which this change can be rolled back. A repeated command keeps the
    * previous files that the first attempt stored.
    */
-  LastRollout record(Step.Begin begin) {
+  LastRollout record(Step.Begin begin, List<LastRollout.Copy> copies) {
     LastRollout last = state.last();
     if (last != null
+        && !begin.onlyCopies()
         && last.number() == begin.number() - 1
         && last.after().checksums().equals(offered)
         && runningUnknownVersions().isEmpty()) {
+      Map<String, LastRollout.Copy> all = new TreeMap<>();
+      Stream.concat(last.copies().stream(), copies.stream()).forEach(c -> all.put(c.name(), c));
       return new LastRollout(
-          begin.number(), begin.members(), files, last.before(), last.membersBefore());
+          begin.number(),
+          begin.members(),
+          files,
+          last.before(),
+          last.membersBefore(),
+          List.copyOf(all.values()));
     }
     // The old files of a director that has missed changes must not become the rollback target of
     // the others.
@@ -258,8 +266,9 @@ final class RolloutFileComparison {
         begin.number(),
         begin.members(),
         files,
-        running.equals(offered) ? null : runningTexts(),
-        missed ? List.of() : state.running().members());
+        running.equals(offered) && !begin.onlyCopies() ? null : runningTexts(),
+        missed ? List.of() : state.running().members(),
+        copies);
   }
 
   /**

@@ -86,6 +86,9 @@ sealed interface RolloutGoal {
           states.values().stream()
               .sorted(Comparator.comparing(state -> !state.serves()))
               .flatMap(state -> Stream.ofNullable(state.last()))
+              // An older version records a change of copied files as a repetition of the one
+              // before.
+              .sorted(Comparator.comparing(other -> !other.keepsConfiguration()))
               .filter(other ->
                   other.number() == newest
                       && other.membersBefore().stream()

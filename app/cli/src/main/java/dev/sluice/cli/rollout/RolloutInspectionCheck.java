@@ -177,7 +177,7 @@ final class RolloutInspectionCheck {
     return director.preview().remarks().stream().anyMatch(line -> line.startsWith(fault.text()));
   }
 
-  private static Stream<String> differences(
+  private Stream<String> differences(
       List<RolloutParticipant> site,
       Map<RolloutParticipant, Step.Inspected> responses,
       Function<Step.Inspected, Map<String, String>> digests) {
@@ -192,7 +192,10 @@ final class RolloutInspectionCheck {
                     .add(director.name())));
     return versions.entrySet().stream()
         .filter(file -> file.getValue().size() > 1)
-        .filter(file -> site.stream().noneMatch(p -> p.copiedPaths().contains(file.getKey())))
+        // An older agent reports the contents from before a copy.
+        .filter(file ->
+            goal instanceof RolloutGoal.Rollback
+                || site.stream().noneMatch(p -> p.copiedPaths().contains(file.getKey())))
         .map(file ->
             file.getKey()
                 + " differs between "

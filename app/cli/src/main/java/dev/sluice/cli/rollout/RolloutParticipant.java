@@ -92,7 +92,7 @@ record RolloutParticipant(
     return listsInCluster(other) || other.listsInCluster(this);
   }
 
-  private boolean listsInCluster(RolloutParticipant other) {
+  boolean listsInCluster(RolloutParticipant other) {
     return state.running().members().stream()
         .anyMatch(m -> m.name().equals(other.name()) || m.address().equals(other.member.address()));
   }

@@ -4,6 +4,7 @@ import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.FileSet;
 import dev.sluice.api.rollout.FileText;
+import dev.sluice.api.rollout.LastRollout;
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
@@ -212,7 +213,7 @@ final class RolloutPreflight {
         goal instanceof RolloutGoal.Apply apply
             ? new ReferencedFileDistribution(apply, offered, directors, blockers, notes)
                 .supply(options.copies())
-            : offered;
+            : offered.stream().map(p -> restoreCopies(p, rollbackScope, notes)).toList();
     complete.forEach(this::admit);
     blockers.refuseIfAny(
         List.copyOf(failed.values()),
@@ -223,6 +224,18 @@ final class RolloutPreflight {
           List.copyOf(withoutPreviousFiles.values()),
           "apply the file that you want, or " + skipAdvice(withoutPreviousFiles));
     }
+  }
+
+  private RolloutParticipant restoreCopies(
+      RolloutParticipant director, RollbackScope scope, Consumer<String> notes) {
+    LastRollout last = director.state().last();
+    if (last == null || last.copies().isEmpty() || !scope.records().contains(last)) {
+      return director;
+    }
+    Step.Restored restored =
+        directors.request(director.member(), Step.Plain.RESTORE_COPIES, Step.Restored.class);
+    restored.notes().forEach(note -> notes.accept(director.name() + ": " + note));
+    return new RolloutParticipant(director.member(), director.state(), restored.offered());
   }
 
   /**

@@ -1,11 +1,15 @@
 package dev.sluice.cli.rollout;
 
 import dev.sluice.api.rollout.FileSet;
+import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.KnownRevisions;
 import dev.sluice.api.rollout.KnownRevisions.OfDirector;
 import dev.sluice.api.rollout.LastRollout;
+import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.Revision;
+import dev.sluice.api.rollout.Step;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -226,6 +230,22 @@ final class RolloutRevisionRules {
     return files.files().stream()
         .flatMap(file -> new String(file.bytes(), StandardCharsets.ISO_8859_1).lines())
         .map(String::strip);
+  }
+
+  /**
+   * Returns the step that records this change for a rollback. Files that only go to directors which
+   * have missed the last rollout complete that rollout.
+   */
+  Step.Begin begin(long number, List<Member> members) {
+    boolean onlyCopies =
+        goal instanceof RolloutGoal.Apply apply
+            && all.stream()
+                .allMatch(p -> runs(p, apply.files().namedFor(Path.of(p.path(FileText.MAIN)))))
+            && all.stream()
+                .filter(p -> !p.copiedPaths().isEmpty())
+                .map(p -> Optional.ofNullable(p.state().last()).map(LastRollout::number).orElse(0L))
+                .anyMatch(last -> last == number - 1);
+    return new Step.Begin(number, members, onlyCopies);
   }
 
   /**

@@ -216,7 +216,7 @@ record RolloutSafetyRules(
           "4. " + command);
       if (master.preview().disagreements().stream().anyMatch(d -> d.startsWith("authentication"))) {
         lines.add(
-            "a change of auth_hmac needs no stop if you apply it in steps: mode receive-only, permissive and then enforce; a new key first, and its active_key next");
+            "a change of auth_hmac needs no stop if you apply it in steps: mode receive-only, permissive and then enforce; a new key under a new name first, and its active_key next");
       }
       return lines;
     }

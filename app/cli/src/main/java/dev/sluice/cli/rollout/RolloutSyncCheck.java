@@ -100,6 +100,41 @@ record RolloutSyncCheck(List<RolloutParticipant> all, List<Member> members) {
     }
   }
 
+  /**
+   * Waits for the directors that are peers for the first time, and returns a warning if they do not
+   * connect. Nothing has become worse then, so the change goes on.
+   */
+  Optional<String> awaitNewPeers(RolloutSessionPool directors) {
+    for (RolloutParticipant director : all) {
+      Links links = director.preview().links();
+      if (links == null) {
+        continue;
+      }
+      List<String> added =
+          all.stream()
+              .filter(peer -> !peer.equals(director) && !director.listsInCluster(peer))
+              .flatMap(peer ->
+                  addresses(peer.member()).stream().filter(links.syncPeers()::contains).limit(1))
+              .toList();
+      if (!added.isEmpty()
+          && directors
+                  .request(director.member(), new Step.AwaitPeers(added), Step.Verdict.class)
+                  .result()
+              != Step.Verdict.Result.PASSED) {
+        return Optional.of(
+            """
+            warning: %1$s is not in sync with %2$s, so a failover would break the connections; 'sluice status' there says why.
+              If a firewall is the cause, allow port %3$d on every director:
+                nftables:  meta l4proto { tcp, udp } th dport %3$d accept
+                firewalld: firewall-cmd --permanent --add-port=%3$d/tcp --add-port=%3$d/udp && firewall-cmd --reload
+                ufw:       ufw allow %3$d\
+            """
+                .formatted(director.name(), String.join(" or ", added), links.syncPort()));
+      }
+    }
+    return Optional.empty();
+  }
+
   private static Stream<String> livePeers(RolloutParticipant of) {
     return of.state().livePeers().stream();
   }

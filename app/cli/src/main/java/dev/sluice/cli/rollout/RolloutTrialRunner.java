@@ -144,6 +144,10 @@ final class RolloutTrialRunner {
     }
   }
 
+  void addWarning(String warning) {
+    warnings.add(warning);
+  }
+
   /** Verifies again every director that has passed its trial. */
   void verifyDirectorsAgain() {
     passed.removeIf(director -> !verify(director, _ -> {}));

@@ -1,5 +1,6 @@
 package dev.sluice.cli.rollout;
 
+import dev.sluice.api.rollout.FileText;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.config.model.vrrp.HmacAuthentication;
 import java.nio.charset.StandardCharsets;
@@ -8,7 +9,9 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
@@ -20,16 +23,20 @@ final class SaltedFileDigests {
   private SaltedFileDigests() {}
 
   /** Returns the digest of each file, by path. Files that cannot be read are omitted. */
-  static Map<String, String> of(RolloutAgentHost host, List<String> paths, String salt) {
-    return of(host, paths, salt, UnaryOperator.identity());
+  static Map<String, String> of(
+      Function<String, Optional<FileText>> read, List<String> paths, String salt) {
+    return of(read, paths, salt, UnaryOperator.identity());
   }
 
   private static Map<String, String> of(
-      RolloutAgentHost host, List<String> paths, String salt, UnaryOperator<byte[]> part) {
+      Function<String, Optional<FileText>> read,
+      List<String> paths,
+      String salt,
+      UnaryOperator<byte[]> part) {
     Map<String, String> all = new TreeMap<>();
     for (String path : paths) {
       try {
-        host.read(path).ifPresent(file -> all.put(path, digest(salt, part.apply(file.bytes()))));
+        read.apply(path).ifPresent(file -> all.put(path, digest(salt, part.apply(file.bytes()))));
       } catch (CommandException _) {
         // The agent cannot read the file. The daemon could, and compares the file with its peers
         // itself.
@@ -39,8 +46,9 @@ final class SaltedFileDigests {
   }
 
   /** Like {@link #of}, but digests only the {@code auth_hmac} key in each file. */
-  static Map<String, String> ofVrrpKeys(RolloutAgentHost host, List<String> paths, String salt) {
-    return of(host, paths, salt, HmacAuthentication::keyInFile);
+  static Map<String, String> ofVrrpKeys(
+      Function<String, Optional<FileText>> read, List<String> paths, String salt) {
+    return of(read, paths, salt, HmacAuthentication::keyInFile);
   }
 
   private static String digest(String salt, byte[] contents) {

@@ -2,6 +2,8 @@ package dev.sluice.cli.rollout;
 
 import dev.sluice.api.rollout.Step;
 import dev.sluice.cli.command.CommandException;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -14,35 +16,35 @@ import org.jspecify.annotations.Nullable;
  * one at a time from the main thread, so prompts cannot overlap.
  */
 final class SshAgentSession implements RolloutAgentSession {
-  private final List<String> interactive;
+  private final Deque<List<String>> attempts;
   private @Nullable AgentProcessSession session;
-  private boolean isInteractive;
 
   /**
    * Begins to connect.
    *
-   * @param batch the command that never prompts, or null if there is none
+   * @param batch the commands that never prompt, in the order in which they are tried
    * @param interactive the command that may prompt for a password, or to accept a host key
    */
-  SshAgentSession(@Nullable List<String> batch, List<String> interactive) {
-    this.interactive = interactive;
-    this.session = batch == null ? null : new AgentProcessSession(batch);
+  SshAgentSession(List<List<String>> batch, List<String> interactive) {
+    this.attempts = new ArrayDeque<>(batch);
+    this.session = batch.isEmpty() ? null : new AgentProcessSession(attempts.remove());
+    attempts.add(interactive);
   }
 
   @Override
   public <T> T request(Step step, Class<T> responseType) {
-    if (session != null) {
-      try {
-        return session.request(step, responseType);
-      } catch (CommandException e) {
-        if (isInteractive || !session.loginRefused()) {
-          throw e;
+    while (true) {
+      if (session != null) {
+        try {
+          return session.request(step, responseType);
+        } catch (CommandException e) {
+          if (attempts.isEmpty() || !session.loginRefused()) {
+            throw e;
+          }
         }
       }
+      session = new AgentProcessSession(attempts.remove());
     }
-    isInteractive = true;
-    session = new AgentProcessSession(interactive);
-    return session.request(step, responseType);
   }
 
   @Override

@@ -23,6 +23,13 @@ import java.util.Optional;
 final class SuppliedFiles {
   private static final long MAX_BYTES = 16_000_000;
 
+  /**
+   * The suffix of a file's old version during a trial, which must not displace the previous one.
+   */
+  private static final String REPLACED = ".replaced";
+
+  private static final String PREVIOUS = ".previous";
+
   private SuppliedFiles() {}
 
   /**
@@ -82,13 +89,17 @@ final class SuppliedFiles {
   static Undo write(Path path, SuppliedFile file, UserPrincipal daemon) throws IOException {
     if (Files.exists(path)) {
       Path target = path.toRealPath();
-      SuppliedFile old = read(target.resolveSibling(""), String.valueOf(target.getFileName()));
-      AtomicFile.writeSynced(
-          path.resolveSibling("." + path.getFileName() + ".previous"),
-          old.text().bytes(),
-          "rw-------");
-      replace(target, file, daemon);
-      return () -> replace(target, old, daemon);
+      // A second link protects the old contents exactly as they were, and needs no disk space.
+      Path old = hidden(path, REPLACED);
+      boolean _ = Files.deleteIfExists(old);
+      Path _ = Files.createLink(old, target);
+      try {
+        replace(target, file, daemon);
+      } catch (IOException e) {
+        Files.delete(old);
+        throw e;
+      }
+      return () -> AtomicFile.renameSynced(old, target);
     }
     List<Path> created = new ArrayList<>();
     for (Path missing = path;
@@ -109,6 +120,33 @@ final class SuppliedFiles {
         boolean _ = AtomicFile.deleteSynced(made);
       }
     };
+  }
+
+  /** Keeps the version that {@link #write} has replaced, or else deletes all earlier versions. */
+  static void settle(Path path, boolean keepPrevious) throws IOException {
+    if (keepPrevious) {
+      AtomicFile.renameSynced(hidden(path, REPLACED), hidden(path, PREVIOUS));
+    } else {
+      boolean _ = Files.deleteIfExists(hidden(path, REPLACED));
+      boolean _ = Files.deleteIfExists(hidden(path, PREVIOUS));
+    }
+  }
+
+  /** Reads the version that {@link #settle} has kept, under the name of the file itself. */
+  static Optional<SuppliedFile> readPrevious(Path path, String name) throws IOException {
+    Path previous = hidden(path, PREVIOUS);
+    if (!Files.exists(previous)) {
+      return Optional.empty();
+    }
+    SuppliedFile old = read(parentOf(previous), String.valueOf(previous.getFileName()));
+    FileText text = FileText.of(name, old.text().bytes(), old.text().readers());
+    return Optional.of(new SuppliedFile(text, old.permissions(), old.owner(), old.group()));
+  }
+
+  /** Returns a name that no include matches, in the folder that protects the file. */
+  private static Path hidden(Path path, String suffix) throws IOException {
+    Path target = Files.exists(path) ? path.toRealPath() : path.toAbsolutePath();
+    return target.resolveSibling("." + target.getFileName() + suffix);
   }
 
   private static Path parentOf(Path absolute) {

@@ -85,6 +85,9 @@ final class TrialHealthGate {
 
   private Verdict evaluate(DirectorHealth health, Instant now) {
     List<Verdict> servers = evaluateServers(health);
+    if (now.isBefore(begun.plusSeconds(effectSeconds()))) {
+      servers.add(of(Verdict.Result.WAITING, "the copied files have not had their effect yet"));
+    }
     if (servers.stream().allMatch(server -> server.result() == Verdict.Result.PASSED)) {
       servers.addAll(vips.poll(health));
     }
@@ -132,9 +135,15 @@ final class TrialHealthGate {
         ProblemCode.named(problem.code()).map(ProblemCode::severity).orElse(problem.severity());
     return (worst == Severity.CRITICAL
             || problem.is(ProblemCode.TRACKER_FAILED)
+            || (problem.is(ProblemCode.API_FAILED) && effectSeconds() > 0)
             || problem.is(ProblemCode.TOO_MANY_SERVERS_UP))
         && !before.hadProblem(problem)
         && !awaitsKubernetesRemoval(problem);
+  }
+
+  /** Returns the time that replaced scripts and certificates need, or 0 if there are none. */
+  private int effectSeconds() {
+    return change.inspection() == null ? 0 : change.inspection().effectSeconds();
   }
 
   /** Returns whether a backup only misses the Services that the master is about to remove too. */

@@ -6,6 +6,7 @@ import dev.sluice.api.rollout.FileSet;
 import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.KnownRevisions;
 import dev.sluice.api.rollout.LastRollout;
+import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.api.rollout.StoredRevision;
 import dev.sluice.cli.command.CommandException;
@@ -111,6 +112,39 @@ public record UndoneChangeCheck(
     }
   }
 
+  /**
+   * Warns if the files undo the last change of a director that runs other files than {@code base},
+   * such as a rollback of that director alone.
+   */
+  static void checkOwnChange(
+      RolloutGoal.Apply goal,
+      RolloutParticipant director,
+      @Nullable RolloutParticipant base,
+      RolloutSessionPool directors,
+      Consumer<String> warn) {
+    RunningFiles running = director.state().running();
+    if (running.members().isEmpty()
+        || director.offered().replaced().isEmpty()
+        || (base != null && base.state().running().checksums().equals(running.checksums()))) {
+      return;
+    }
+    List<StoredRevision> last = directors.readHistory(director.member()).stream().limit(2).toList();
+    LastRollout rollout = director.state().last();
+    // A director that has only missed a change still runs the files of its last rollout.
+    if (last.size() == 2
+        && (rollout == null
+            || !rollout
+                .after()
+                .checksums()
+                .entrySet()
+                .containsAll(running.checksums().entrySet()))) {
+      FileSet files = goal.files().namedFor(Path.of(running.configFile()));
+      new UndoneChangeCheck(goal.name(), files, null, last.getFirst().files(), last)
+          .whollyUndone()
+          .forEach(line -> warn.accept("warning: on " + director.name() + ", " + line));
+    }
+  }
+
   /** Returns the active files, with those that only other directors include. */
   private static Optional<FileSet> readActive(
       RolloutParticipant director, RolloutSessionPool directors) {
@@ -153,8 +187,9 @@ public record UndoneChangeCheck(
   }
 
   private void report(boolean allowed, RolloutBlockers blockers, Consumer<String> warn) {
-    List<String> undone = base == null ? whollyUndone() : undoneSince(base);
-    if (base == null || allowed) {
+    CopyBase known = base == null || wasRolledBack(base) ? null : base;
+    List<String> undone = known == null ? whollyUndone() : undoneSince(known);
+    if (known == null || allowed) {
       undone.forEach(line -> warn.accept("warning: " + line));
     } else {
       blockers.refuseUnlessForced(
@@ -164,7 +199,7 @@ public record UndoneChangeCheck(
   }
 
   private List<String> undoneSince(CopyBase known) {
-    if (predatesInit(known) || wasRolledBack(known)) {
+    if (predatesInit(known)) {
       return List.of();
     }
     Set<ConfigEdit> missing =

@@ -44,6 +44,7 @@ final class VipAcceptanceGate {
   private final Map<VipProbe, VipUse> undecided = new LinkedHashMap<>();
   private final List<Verdict> decided = new ArrayList<>();
   private int attempts;
+  private boolean usesIpvs;
 
   VipAcceptanceGate(
       List<VipUse> uses, HealthBaseline before, Function<List<VipProbe>, List<Result>> send) {
@@ -63,8 +64,9 @@ final class VipAcceptanceGate {
         use ->
             Stream.ofNullable(services.get(use.pool())).flatMap(s -> s.reals().stream()).toList();
     if (attempts++ == 0) {
+      usesIpvs = health.usesIpvs();
       uses.stream()
-          .filter(use -> !isNat(use) || getsNatReplies(services.get(use.pool()), health))
+          .filter(use -> !isLeftToMaster(use, services.get(use.pool())))
           .forEach(use -> begin(use, reals.apply(use)));
     }
     List<VipProbe> probes = List.copyOf(undecided.keySet());
@@ -93,16 +95,11 @@ final class VipAcceptanceGate {
     return all;
   }
 
-  private static boolean isNat(VipUse use) {
-    return use.way() != null && use.way().method() == VipProbe.Method.NAT;
-  }
-
-  /**
-   * Returns whether the replies to a NAT probe must arrive here. A backup is not the servers'
-   * gateway, and with IPVS the firewall may replace the clients' addresses.
-   */
-  private static boolean getsNatReplies(@Nullable Service service, DirectorHealth health) {
-    return service != null && !service.clientsStayAway() && !health.usesIpvs();
+  /** Returns whether the probe is for a backup to skip, which is not the servers' gateway. */
+  private static boolean isLeftToMaster(VipUse use, @Nullable Service service) {
+    return use.way() != null
+        && use.way().translates()
+        && (service == null || service.clientsStayAway());
   }
 
   private void begin(VipUse use, List<Real> reals) {
@@ -158,16 +155,8 @@ final class VipAcceptanceGate {
       return notVerified(use, server, "it fails the probe, but other directors use it already");
     }
     String lacks = server + " does not accept " + use.service();
-    if (isNat(use)) {
-      return result == Result.SILENT
-          ? of(
-              Verdict.Result.FAILED,
-              server
-                  + " does not reply to the clients of "
-                  + use.service()
-                  + " through this director, as NAT requires; remedy: make the director its gateway"
-                  + " to the clients, or use lb_kind FNAT")
-          : notVerified(use, server, "it is not on this director's link, or ignores the probe");
+    if (use.way() != null && use.way().translates()) {
+      return evaluateNat(use, use.way(), server, result, witnesses);
     }
     if (use.way() != null && (result == Result.SILENT || result == Result.ROUTED)) {
       boolean othersAnswer = use.witnessWay() != null && witnesses.contains(Result.ACCEPTED);
@@ -207,6 +196,43 @@ final class VipAcceptanceGate {
                   + ": it is behind a router, and direct routing needs it on this director's link;"
                   + " remedy: correct its address, or use lb_kind TUN or NAT");
     };
+  }
+
+  private Verdict evaluateNat(
+      VipUse use, VipProbe.Way way, String server, Result result, List<Result> witnesses) {
+    if (result == Result.REFUSED) {
+      return of(
+          Verdict.Result.FAILED,
+          "%s refuses connections to port %d for %s; remedy: correct the port, or start the service there"
+              .formatted(server, use.port(), use.service()));
+    }
+    if (result != Result.SILENT) {
+      return notVerified(
+          use, server, "the probe cannot be sent from here, or gets no answer at all");
+    }
+    if (Boolean.TRUE.equals(way.full())) {
+      return of(
+          Verdict.Result.FAILED,
+          "%s answers this director, but not a local address of %s; remedy: correct local_address, or the server's route and firewall for it"
+              .formatted(server, use.service()));
+    }
+    if (usesIpvs) {
+      return notVerified(
+          use,
+          server,
+          "its replies bypass this director, unless the firewall masquerades the clients");
+    }
+    // The server may have routes for its clients alone.
+    if (way.clients().isEmpty() && !witnesses.contains(Result.ACCEPTED)) {
+      return notVerified(
+          use,
+          server,
+          "its default route does not seem to lead through this director, and no recent client shows which route it needs");
+    }
+    return of(
+        Verdict.Result.FAILED,
+        "%s does not reply to the clients of %s through this director, as NAT requires; remedy: make the director its gateway to the clients, or use lb_kind FNAT"
+            .formatted(server, use.service()));
   }
 
   private static Verdict notVerified(VipUse use, String server, String why) {

@@ -17,7 +17,9 @@ import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.daemon.reload.CandidateConfigInspector;
 import dev.sluice.daemon.reload.ClientLossForecast;
+import dev.sluice.daemon.reload.PlanDifference;
 import dev.sluice.daemon.reload.RecentClients;
+import dev.sluice.daemon.reload.ReplacedFiles;
 import dev.sluice.daemon.reload.ServiceImpactAnalyzer;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.lvs.DataPlane.Connection;
@@ -157,10 +159,10 @@ abstract class ClientRig extends RolloutRig {
 
   private static List<ServiceImpact> impacts(
       LoadResult before, LoadResult next, List<Connection> table) {
+    var plans = new PlanDifference(plan(before), plan(next));
     return ClientLossForecast.addTo(
-        ServiceImpactAnalyzer.between(plan(before), plan(next), next.duplicatedSince(before)),
-        plan(before),
-        plan(next),
+        ServiceImpactAnalyzer.find(plans, next.duplicatedSince(before)),
+        plans,
         new RecentClients(table));
   }
 
@@ -168,8 +170,8 @@ abstract class ClientRig extends RolloutRig {
     return CandidateConfigInspector.inspect(
         load(Map.of("", before)),
         load(Map.of("", next)),
-        plan(before),
-        plan(next),
+        new PlanDifference(plan(before), plan(next)),
+        ReplacedFiles.NONE,
         new RecentClients(table),
         Path.of("/etc/sluice/sluice.conf"));
   }

@@ -95,6 +95,25 @@ class EditFolderTest {
   }
 
   @Test
+  void anEditorsBackupIsNotInstalledThroughAnInclude() throws IOException {
+    Path main = edit.copy().file();
+    Files.writeString(main, Files.readString(main).replace("d/*.conf", "d/*"));
+    for (String backup : List.of("web.conf~", "#web.conf#", "web.conf.bak", "web.conf.save.1")) {
+      Files.writeString(edit.copyForEditing(Path.of("d", backup)), "# a backup\n");
+    }
+    assertThat(offered().checksums()).containsOnlyKeys(active.checksums().keySet());
+  }
+
+  @Test
+  void onlyAChangedCopyCountsAsAKeptEdit() throws IOException {
+    Path main = installed.resolve("sluice.conf");
+    assertThat(EditFolder.keptEdits(folder.resolve("state"), main.toString())).isEmpty();
+    Files.writeString(edit.copy().file(), "# edited\n");
+    assertThat(EditFolder.keptEdits(folder.resolve("state"), main.toString()))
+        .containsExactly(edit.copy().file());
+  }
+
+  @Test
   void aCopyAtAnotherPathIsNoWorkingCopy() throws IOException {
     Path main = edit.copy().file();
     String base = ".sluice/.sluice.conf.base";

@@ -59,7 +59,7 @@ final class FakeMachine implements RolloutAgentHost {
   List<String> dropped = List.of();
   Links links;
   Inspection inspection =
-      new Inspection(List.of(), List.of(), List.of(), List.of(), null, List.of());
+      new Inspection(List.of(), List.of(), List.of(), List.of(), null, List.of(), 0);
   VipProbe.Result probed = VipProbe.Result.ACCEPTED;
   boolean master;
   boolean reachable = true;
@@ -90,6 +90,9 @@ final class FakeMachine implements RolloutAgentHost {
   final Set<String> secret = new HashSet<>();
 
   final Map<String, SuppliedFile> referenced = new TreeMap<>();
+  final Map<String, SuppliedFile> previous = new TreeMap<>();
+  private final Map<String, SuppliedFile> replacedOnTrial = new TreeMap<>();
+  List<String> replacedInOffer = List.of();
   final List<StoredRevision> history = new ArrayList<>();
 
   private final Set<String> written = new HashSet<>();
@@ -188,7 +191,8 @@ final class FakeMachine implements RolloutAgentHost {
   }
 
   @Override
-  public ChangePreview offer(Step.Offer offer) {
+  public ChangePreview offer(Step.Offer offer, List<String> replaced) {
+    replacedInOffer = replaced;
     Map<String, String> next = map(offer.files().files());
     return new ChangePreview(
         refusal(next, offer.force()),
@@ -282,7 +286,18 @@ final class FakeMachine implements RolloutAgentHost {
   public Runnable writeReferenced(SuppliedFile file) {
     String name = file.text().name();
     SuppliedFile old = referenced.put(name, file);
+    replacedOnTrial.put(name, old);
     return () -> referenced.compute(name, (_, _) -> old);
+  }
+
+  @Override
+  public void settleReferenced(String name, boolean keepPrevious) {
+    previous.compute(name, (_, _) -> keepPrevious ? replacedOnTrial.get(name) : null);
+  }
+
+  @Override
+  public Optional<SuppliedFile> readPrevious(String name) {
+    return Optional.ofNullable(previous.get(name));
   }
 
   @Override
@@ -322,6 +337,7 @@ final class FakeMachine implements RolloutAgentHost {
   @Override
   public void discard(String name) {
     setAside(name);
+    referenced.remove(name);
   }
 
   @Override

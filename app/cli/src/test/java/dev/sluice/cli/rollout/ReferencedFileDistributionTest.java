@@ -38,7 +38,8 @@ class ReferencedFileDistributionTest extends RolloutRig {
       }
       var reference = new Inspection.Reference(NAME, automatic, i < texts.length, false);
       machines.get(i).inspection =
-          new Inspection(List.of(), List.of(), List.of(), List.of(), List.of(reference), List.of());
+          new Inspection(
+              List.of(), List.of(), List.of(), List.of(), List.of(reference), List.of(), 0);
     }
   }
 
@@ -113,8 +114,25 @@ class ReferencedFileDistributionTest extends RolloutRig {
     assertThat(SuppliedFiles.read(folder, "bin/" + NAME).permissions()).isEqualTo("rwx------");
     replaced.run();
     assertThat(path).hasContent("one");
-    Files.delete(path.resolveSibling(".check.sh.previous"));
     added.run();
     assertThat(folder).isEmptyDirectory();
+  }
+
+  @Test
+  void thePreviousVersionKeepsItsPermissionsAndSurvivesAFailedTrial() throws IOException {
+    Path path = folder.resolve(NAME);
+    var owner = Files.getOwner(folder);
+    SuppliedFiles.write(path, file("one"), owner);
+    var open = new SuppliedFile(FakeMachine.text(NAME, "two"), "rwxr-xr-x", null, null);
+    SuppliedFiles.write(path, open, owner);
+    SuppliedFiles.settle(path, true);
+    SuppliedFiles.write(path, file("three"), owner).run();
+
+    SuppliedFile previous = SuppliedFiles.readPrevious(path, NAME).orElseThrow();
+    assertThat(previous.text().checksum()).isEqualTo(file("one").text().checksum());
+    assertThat(previous.permissions()).isEqualTo("rwxr-x---");
+    SuppliedFiles.settle(path, false);
+    assertThat(folder.toFile().list()).containsExactly(NAME);
+    assertThat(path).hasContent("two");
   }
 }

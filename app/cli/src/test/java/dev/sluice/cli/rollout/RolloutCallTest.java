@@ -3,6 +3,7 @@ package dev.sluice.cli.rollout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -18,15 +19,15 @@ class RolloutCallTest {
         "./via-ssh -i ~/.ssh/id | ./via-ssh -i ~/.ssh/id",
       })
   void sshKeepsItsTimeLimitsAndAScriptItsArguments(String given, String run) {
-    assertThat(RolloutCall.withTimeLimits(given))
+    assertThat(SshLogin.withTimeLimits(given))
         .isEqualTo(run.replace("LIMITS", "-o ConnectTimeout=10 -o ServerAliveInterval=5"));
   }
 
   @Test
   void anAdvisedCommandLogsInLikeThisOne() {
     String advice = "repeat 'sluice apply new.conf --all' or run 'sluice status'";
-    assertThat(RolloutCall.withLoginOptions(advice, null, false)).isEqualTo(advice);
-    assertThat(RolloutCall.withLoginOptions(advice, "ssh -i $KEY", true))
+    assertThat(new SshLogin(null, false, Map.of()).complete(advice)).isEqualTo(advice);
+    assertThat(new SshLogin("ssh -i $KEY", true, Map.of()).complete(advice))
         .isEqualTo(
             "repeat 'sluice apply new.conf --all --ssh=\"ssh -i \\$KEY\" --sudo' or run 'sluice status'");
   }

@@ -20,14 +20,15 @@ class RolloutInspectionCheckTest extends RolloutRig {
         List.of(),
         List.of(),
         null,
-        List.of());
+        List.of(),
+        0);
   }
 
   private static Inspection newServer() {
     var use =
         new VipUse(
             WEB, WEB, "192.0.2.10", 80, List.of("192.0.2.23"), false, List.of(), null, null, null);
-    return new Inspection(List.of(), List.of(), List.of(use), List.of(), null, List.of());
+    return new Inspection(List.of(), List.of(), List.of(use), List.of(), null, List.of(), 0);
   }
 
   @Test
@@ -64,7 +65,7 @@ class RolloutInspectionCheckTest extends RolloutRig {
     for (FakeMachine machine : machines) {
       machine.inspection =
           new Inspection(
-              List.of(), List.of(FakeMachine.SCRIPT), List.of(), List.of(), null, List.of());
+              List.of(), List.of(FakeMachine.SCRIPT), List.of(), List.of(), null, List.of(), 0);
       machine.disk.put(FakeMachine.SCRIPT, "old");
     }
     assertThat(apply(A).result()).isEqualTo(RolloutResult.DONE);
@@ -80,7 +81,7 @@ class RolloutInspectionCheckTest extends RolloutRig {
   void differentKeysOfAuthHmacRefuseTheChange() {
     List<String> keys = List.of(FakeMachine.SCRIPT);
     for (FakeMachine machine : machines) {
-      machine.inspection = new Inspection(List.of(), keys, List.of(), List.of(), null, keys);
+      machine.inspection = new Inspection(List.of(), keys, List.of(), List.of(), null, keys, 0);
       machine.disk.put(FakeMachine.SCRIPT, "one");
     }
     lb(2).disk.put(FakeMachine.SCRIPT, "other");
@@ -94,8 +95,8 @@ class RolloutInspectionCheckTest extends RolloutRig {
   @Test
   void fingerprintsOfTwoCommandsHaveNothingInCommon() {
     List<String> key = List.of(FakeMachine.KEY);
-    assertThat(SaltedFileDigests.of(lb(1), key, "one"))
-        .isNotEqualTo(SaltedFileDigests.of(lb(1), key, "two"));
+    assertThat(SaltedFileDigests.of(lb(1)::read, key, "one"))
+        .isNotEqualTo(SaltedFileDigests.of(lb(1)::read, key, "two"));
   }
 
   @Test

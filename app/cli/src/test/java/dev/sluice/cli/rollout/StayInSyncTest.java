@@ -70,6 +70,20 @@ class StayInSyncTest extends RolloutRig {
   }
 
   @Test
+  void newPeersThatDoNotConnectGetAWarningWithTheRule() {
+    for (FakeMachine machine : machines) {
+      machine.members = List.of();
+      machine.livePeers.clear();
+    }
+    var outcome = apply(B);
+    assertThat(outcome.result()).isEqualTo(RolloutResult.DONE);
+    assertThat(outcome.unverified())
+        .singleElement()
+        .asString()
+        .contains("lb1 is not in sync", "--add-port=8849/tcp");
+  }
+
+  @Test
   void theNewestKeyTravelsFromAnyDirector() {
     keys(oldKey, oldKey, bothKeys);
     assertThat(apply(A).result()).isEqualTo(RolloutResult.DONE);

@@ -146,6 +146,19 @@ class TrialHealthGateTest {
     assertThat(gate(inherits).poll(health(phase, tried), at(now)).result()).isEqualTo(expected);
   }
 
+  @Test
+  void aReplacedFileGetsItsTimeAndMustNotBreakTheApi() {
+    var replaced = new Inspection(List.of(), List.of(), List.of(), List.of(), null, List.of(), 5);
+    var before = new HealthBaseline(health("up", -1), List.of());
+    ChangePreview change = preview(false, List.of(), replaced);
+    assertThat(gate(change, before).poll(health("up", 1), at(4)).result())
+        .isEqualTo(Result.WAITING);
+    assertThat(gate(change, before).poll(health("up", 1), at(6)).result()).isEqualTo(Result.PASSED);
+    DirectorHealth broken = health("up", 1, ProblemCode.API_FAILED.of(Subject.DIRECTOR, "no key"));
+    assertThat(gate(change, before).poll(broken, at(26)).result()).isEqualTo(Result.FAILED);
+    assertThat(gate(false).poll(broken, at(26)).result()).isEqualTo(Result.PASSED);
+  }
+
   @ParameterizedTest
   @CsvSource({
     "192.0.2.21, 80, down, PASSED",

@@ -76,8 +76,29 @@ class UndoneChangeCheckTest extends RolloutRig {
   @Test
   void aWorkingCopyMayRepeatItsOwnChangeAfterARollback() {
     rollback();
+    printed.clear();
     applyCopy(REPAIRED, true, FROM_REPAIRED);
     assertAllHave(FROM_REPAIRED);
+    assertThat(printed).anyMatch(line -> line.matches("warning: .* would undo .* added 'web2'"));
+  }
+
+  @Test
+  void aRollbackOfOneDirectorIsNotUndoneSilently() {
+    lb(2).disk.putAll(FIRST);
+    lb(2).reload();
+    apply(REPAIRED);
+    assertAllHave(REPAIRED);
+    assertThat(printed).anyMatch(line -> line.matches("warning: on lb2, .* added 'web2'"));
+  }
+
+  @Test
+  void aDirectorThatHasOnlyMissedAChangeGetsNoWarning() {
+    skipped = List.of("lb2");
+    apply(FIRST);
+    skipped = List.of();
+    printed.clear();
+    apply(FIRST);
+    assertThat(printed).noneMatch(line -> line.contains("undo"));
   }
 
   @Test

@@ -6,6 +6,7 @@ import dev.sluice.api.rollout.Inspection.VipUse;
 import dev.sluice.api.rollout.Step.Verdict;
 import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.rollout.VipProbe.Result;
+import dev.sluice.api.status.StatusReport.Real;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -43,7 +44,7 @@ class VipAcceptanceGateTest {
 
   @ParameterizedTest
   @CsvSource({
-    "SILENT, ACCEPTED, FAILED, realserver script 192.0.2.10 | ssh root@192.0.2.23 sh",
+    "SILENT, ACCEPTED, FAILED, realserver script 192.0.2.10 | ssh 192.0.2.23 sh",
     "REFUSED, ACCEPTED, FAILED, listen on all addresses",
     "ROUTED, ACCEPTED, FAILED, behind a router",
     "SILENT, NOT_SENT, FAILED, lacks the VIP",
@@ -103,7 +104,7 @@ class VipAcceptanceGateTest {
   })
   void silenceInATunnelFailsUnlessAFirewallMayExplainIt(
       Result added, boolean oldHasTunnel, Result old, Verdict.Result expected) {
-    var ipip = new VipProbe.Way(VipProbe.Method.IPIP, 0, false, List.of());
+    var ipip = new VipProbe.Way(VipProbe.Method.IPIP, 0, false, List.of(), null);
     var use =
         new VipUse(
             WEB,
@@ -122,21 +123,44 @@ class VipAcceptanceGateTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"true, false, true", "false, false, false", "true, true, false"})
-  void natIsProbedOnlyWhereTheRepliesMustArrive(boolean master, boolean ipvs, boolean fails) {
+  @CsvSource({
+    "master, client, SILENT, NOT_SENT, FAILED",
+    "backup, client, SILENT, NOT_SENT, ",
+    "ipvs, client, SILENT, ACCEPTED, PASSED",
+    "ipvs, client, REFUSED, ACCEPTED, FAILED",
+    "master, none, SILENT, NOT_SENT, PASSED",
+    "master, none, SILENT, ACCEPTED, FAILED",
+    "master, full, SILENT, NOT_SENT, FAILED",
+    "master, full, REFUSED, NOT_SENT, FAILED",
+    "master, full, NOT_SENT, ACCEPTED, PASSED"
+  })
+  void natFailsOnlyOnProof(
+      String director, String sources, Result added, Result old, Verdict.Result expected) {
+    boolean master = !director.equals("backup");
+    List<Real> reals = health.services().getFirst().reals();
     health =
         new DirectorHealth(
             master,
             List.of(),
-            List.of(TrialHealthGateTest.service(master, List.of())),
+            List.of(TrialHealthGateTest.service(master, reals)),
             List.of(),
             false,
             List.of(),
-            ipvs);
-    var nat = VipProbe.Way.nat(List.of("198.51.100.7"));
+            director.equals("ipvs"));
+    VipProbe.Way way =
+        switch (sources) {
+          case "client" -> VipProbe.Way.nat(List.of("198.51.100.7"));
+          case "full" -> VipProbe.Way.FULL_NAT;
+          default -> VipProbe.Way.NAT;
+        };
     var use =
-        new VipUse(WEB, WEB, "192.0.2.10", 80, List.of(NEW), false, List.of(), null, nat, nat);
-    assertThat(run(use, _ -> Result.SILENT).stream().map(Verdict::result))
-        .isEqualTo(fails ? List.of(Verdict.Result.FAILED) : List.of());
+        new VipUse(WEB, WEB, "192.0.2.10", 80, List.of(NEW), false, List.of(OLD), null, way, way);
+    List<Verdict> verdicts = run(use, server -> server.equals(NEW) ? added : old);
+    assertThat(verdicts)
+        .map(Verdict::result)
+        .isEqualTo(expected == null ? List.of() : List.of(expected));
+    assertThat(verdicts)
+        .filteredOn(verdict -> verdict.result() == Verdict.Result.PASSED)
+        .allMatch(verdict -> verdict.reasons().getFirst().contains("not verified"));
   }
 }

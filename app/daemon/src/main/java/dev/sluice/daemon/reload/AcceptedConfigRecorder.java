@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -62,6 +63,9 @@ final class AcceptedConfigRecorder {
   void onAccepted(Path main, LoadResult loaded, String source) {
     Map<String, String> checksums = checksums(loaded, main);
     FileSet files = readInstalled(main, checksums.keySet());
+    if (!Objects.equals(files.checksums().get(FileText.MAIN), checksums.get(FileText.MAIN))) {
+      return; // The file was edited during the reload, so its text has never been active.
+    }
     var accepted = new Accepted(files, files.checksums().equals(checksums), source, Instant.now());
     disk.execute(() -> write(accepted, false));
   }

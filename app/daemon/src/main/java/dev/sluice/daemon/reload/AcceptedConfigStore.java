@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -90,6 +91,42 @@ public record AcceptedConfigStore(RuntimeDir runtime) {
     } catch (IOException e) {
       return Files.exists(running) ? running : runtime.previousFile();
     }
+  }
+
+  /** Returns a warning if the installed file has edits that the daemon has not accepted. */
+  public Optional<String> overwriteWarning(Path installed) {
+    return Files.exists(installed) && rollbackSource(installed).equals(runtime.runningFile())
+        ? Optional.of(
+            "%s has edits that are not active; they are replaced, and kept as %s"
+                .formatted(installed, ConfigFileReplacer.of(installed.toString()).previousCopy()))
+        : Optional.empty();
+  }
+
+  /** Returns a warning if a rollback of the main file does not undo the last change, or not all. */
+  public Optional<String> rollbackWarning(Path installed) {
+    List<Map<String, String>> newest =
+        historyIfCurrent().stream().limit(2).map(one -> one.files().checksums()).toList();
+    boolean includes =
+        newest.size() == 2 && !withoutMain(newest.getFirst()).equals(withoutMain(newest.getLast()));
+    boolean copies =
+        lastRollout()
+            .filter(last -> !last.copies().isEmpty() || last.keepsConfiguration())
+            .flatMap(last -> last.after().find(FileText.MAIN).map(FileText::checksum))
+            .filter(main -> activeMainFile().map(FileText::checksum).equals(Optional.of(main)))
+            .isPresent();
+    return overwriteWarning(installed)
+        .or(() ->
+            Optional.of(
+                    "the last change has written included or copied files, which stay; this only undoes the last change of "
+                        + installed
+                        + ", which may be an earlier one. 'sluice rollback --all' undoes the whole last change of all directors")
+                .filter(_ -> includes || copies));
+  }
+
+  private static Map<String, String> withoutMain(Map<String, String> checksums) {
+    var others = new HashMap<>(checksums);
+    others.remove(FileText.MAIN);
+    return others;
   }
 
   /** Returns an error message if a {@link #rollbackSource} is damaged, and otherwise null. */

@@ -4,7 +4,6 @@ import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.Inspection;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.global.Cluster;
-import dev.sluice.director.plan.ServicePlan;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -23,7 +22,7 @@ import java.util.stream.Stream;
  * Checks what a new configuration, the <em>candidate</em>, needs from this host and from the real
  * servers, before {@code apply --all} installs it on all directors. The result lists the
  * candidate's errors and missing files, the referenced files that should be identical on all
- * directors, and the servers that must newly accept a VIP. {@link RolloutPreview} sends the result
+ * directors, and the servers that are reached in a new way. {@link RolloutPreview} sends the result
  * to the command.
  */
 public final class CandidateConfigInspector {
@@ -32,15 +31,13 @@ public final class CandidateConfigInspector {
   /**
    * Inspects the candidate {@code next}.
    *
-   * @param before the services of the running configuration
-   * @param after the services of the candidate
    * @param main the daemon's main file
    */
   public static Inspection inspect(
       LoadResult running,
       LoadResult next,
-      ServicePlan before,
-      ServicePlan after,
+      PlanDifference plans,
+      ReplacedFiles replaced,
       RecentClients clients,
       Path main) {
     List<ReferencedFile> absent = new ArrayList<>();
@@ -65,13 +62,11 @@ public final class CandidateConfigInspector {
     return new Inspection(
         CandidateConfigFaultFinder.find(running, next, absent),
         compared,
-        Stream.concat(
-                ServersNeedingVipFinder.between(before, after, directors).stream(),
-                NatServerFinder.between(before, after, clients).stream())
-            .toList(),
-        NewCheckFinder.between(before, after),
+        ChangedWayFinder.find(plans, replaced, directors, clients),
+        new ChangedServers(plans, replaced).newChecks(),
         references(running, next, main),
-        vrrpKeys);
+        vrrpKeys,
+        replaced.effectSeconds(next.configuration()));
   }
 
   private static List<Inspection.Reference> references(

@@ -1,39 +1,44 @@
 package dev.sluice.daemon.reload;
 
 import dev.sluice.api.rollout.ChangePreview;
+import dev.sluice.api.rollout.Inspection.NewCheck;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.ServerSource;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.linux.Addresses;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The real servers that a new configuration adds or changes. {@link RolloutPreview} reports them to
- * {@code apply --all}. That command first runs the configuration on <em>trial</em>, for a limited
- * time after which it is rolled back unless confirmed, and waits meanwhile for these servers to
- * pass their health checks.
+ * The real servers and health checks that a new configuration adds or changes. A rollout's
+ * <em>trial</em>, in which the configuration runs for a limited time, waits for these servers to
+ * pass their checks.
  */
 final class ChangedServers {
+  static final int MAX_SECONDS = 86_400;
+  private static final InetAddress ANY_SERVER = InetAddress.ofLiteral("0.0.0.0");
+
+  private final ReplacedFiles replaced;
   private final List<ChangePreview.Server> all = new ArrayList<>();
+  private final List<NewCheck> newChecks = new ArrayList<>();
   private long maxCheckSeconds;
 
-  ChangedServers(ServicePlan before, ServicePlan next) {
-    // pools() has the virtual servers by key.
-    next.pools()
-        .forEach((key, service) -> {
-          VirtualServer old = before.pools().get(key);
-          if (!service.equals(old)) {
-            compare(old, service);
-          }
-        });
+  ChangedServers(PlanDifference plans, ReplacedFiles replaced) {
+    this.replaced = replaced;
+    for (PlanDifference.Planned pair : plans.pools()) {
+      if (!pair.pool().equals(pair.old()) || !replaced.paths().isEmpty()) {
+        compare(pair.old(), pair.pool());
+      }
+    }
   }
 
   List<ChangePreview.Server> all() {
@@ -41,33 +46,46 @@ final class ChangedServers {
   }
 
   /**
-   * Returns the maximum time, in seconds, until every health check of these servers has begun its
-   * last attempt. The result is capped at one day.
+   * Returns the checks that are new on existing servers, each with all servers that have the
+   * identical check. Those show whether a failure is the fault of the check or of one server.
    */
-  int checkSeconds() {
-    return (int) Math.min(maxCheckSeconds, Duration.ofDays(1).toSeconds());
+  List<NewCheck> newChecks() {
+    return newChecks;
   }
 
-  private void compare(@Nullable VirtualServer old, VirtualServer service) {
+  /** Returns the maximum time until every check of these servers has begun its last attempt. */
+  int checkSeconds() {
+    return Math.clamp(maxCheckSeconds, 0, MAX_SECONDS);
+  }
+
+  private void compare(@Nullable VirtualServer old, VirtualServer pool) {
     Map<String, RealServer> oldServers = new HashMap<>();
+    Stream.ofNullable(old)
+        .flatMap(one -> one.serversAndTemplates().stream())
+        .forEach(server -> oldServers.put(endpoint(server), server));
+    for (RealServer server : pool.realServers()) {
+      RealServer was = oldServers.get(endpoint(server));
+      boolean checksDiffer =
+          was != null && (!was.checkers().equals(server.checkers()) || readsReplacedFile(server));
+      if (checksDiffer || !server.equals(was)) {
+        add(pool, endpoint(server), server, checksDiffer);
+      }
+    }
+    for (ServerSource source : pool.sources()) {
+      if (old == null
+          || !old.sources().contains(source)
+          || replaced.areReadBy(source)
+          || readsReplacedFile(source.template())) {
+        add(pool, null, source.template(), true);
+      }
+    }
     if (old != null) {
-      old.realServers().forEach(server -> oldServers.put(endpoint(server), server));
+      findNewChecks(oldServers, pool);
     }
-    for (RealServer server : service.realServers()) {
-      RealServer oldServer = oldServers.get(endpoint(server));
-      if (!server.equals(oldServer)) {
-        add(
-            service,
-            endpoint(server),
-            server,
-            oldServer != null && !oldServer.checkers().equals(server.checkers()));
-      }
-    }
-    for (ServerSource source : service.sources()) {
-      if (old == null || !old.sources().contains(source)) {
-        add(service, null, source.template(), true);
-      }
-    }
+  }
+
+  private boolean readsReplacedFile(RealServer server) {
+    return server.checkers().stream().anyMatch(replaced::areReadBy);
   }
 
   /**
@@ -78,14 +96,14 @@ final class ChangedServers {
    *     prove nothing about its new checks
    */
   private void add(
-      VirtualServer service, @Nullable String endpoint, RealServer server, boolean inheritsHealth) {
+      VirtualServer pool, @Nullable String endpoint, RealServer server, boolean inheritsHealth) {
     all.add(
         new ChangePreview.Server(
-            serviceName(service),
+            PlanDifference.name(pool.key()),
             endpoint,
             server.healthChecks().size(),
             inheritsHealth,
-            service.pool().haSuspend()));
+            pool.pool().haSuspend()));
     for (Checker checker : server.healthChecks()) {
       Checker.Pace timing = checker.pace();
       // With 'rise', a server needs that many passed checks in a row to count as up.
@@ -99,16 +117,35 @@ final class ChangedServers {
     }
   }
 
-  static String serviceName(VirtualServer service) {
-    return serviceName(service.key());
+  private void findNewChecks(Map<String, RealServer> oldServers, VirtualServer pool) {
+    List<RealServer> servers = pool.serversAndTemplates();
+    Map<List<Checker>, List<String>> users = new LinkedHashMap<>();
+    for (RealServer server : servers) {
+      checksByType(server)
+          .values()
+          .forEach(c -> users.computeIfAbsent(c, _ -> new ArrayList<>()).add(endpoint(server)));
+    }
+    users.forEach((checks, endpoints) -> {
+      String type = checks.getFirst().keyword();
+      boolean newFile = checks.stream().anyMatch(replaced::areReadBy);
+      if (endpoints.stream()
+          .map(oldServers::get)
+          .anyMatch(
+              was -> was != null && (newFile || !checks.equals(checksByType(was).get(type))))) {
+        newChecks.add(
+            new NewCheck(
+                PlanDifference.name(pool.key()),
+                type,
+                endpoints.size() == servers.size() ? List.of() : endpoints));
+      }
+    });
   }
 
-  /** Returns a service's name as the status shows it, such as {@code 192.0.2.10:80/tcp}. */
-  static String serviceName(VirtualServer.Key key) {
-    String vip = key.mark() == 0 ? Addresses.text(key.address()) : "fwmark " + key.mark();
-    return Addresses.endpoint(vip, key.port())
-        + "/"
-        + key.protocol().name().toLowerCase(Locale.ROOT);
+  /** Returns the server's checks without its own address and port, so that they can be compared. */
+  private static Map<String, List<Checker>> checksByType(RealServer server) {
+    return server.healthChecks().stream()
+        .map(c -> c.withConnections(to -> to.moved(server.address(), server.port(), ANY_SERVER, 0)))
+        .collect(Collectors.groupingBy(Checker::keyword));
   }
 
   private static String endpoint(RealServer server) {

@@ -6,7 +6,6 @@ import dev.sluice.config.model.forwarding.ConnectionLimits;
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.util.HashMap;
@@ -28,26 +27,23 @@ public final class ClientLossForecast {
 
   /** Returns the impacts, each with its {@link ServiceImpact#forecast} if there is a loss. */
   public static List<ServiceImpact> addTo(
-      List<ServiceImpact> impacts, ServicePlan before, ServicePlan next, RecentClients clients) {
-    Map<VirtualServer.Key, VirtualServer> remaining = RemovedServerFinder.poolsByService(next);
+      List<ServiceImpact> impacts, PlanDifference plans, RecentClients clients) {
     Map<String, @Nullable String> losses = new HashMap<>();
     Set<String> moved =
         impacts.stream()
             .filter(impact -> impact.kind() == ServiceImpact.Kind.MOVED)
             .map(ServiceImpact::service)
             .collect(Collectors.toSet());
-    RemovedServerFinder.poolsByService(before)
-        .forEach((key, old) -> {
-          VirtualServer service = remaining.get(key);
-          if (service != null && (accessDiffers(old, service) || hasLessRoom(old, service))) {
-            losses.put(key.toString(), loss(old, service, clients.of(key)));
-          } else if (service == null
-              && moved.contains(key.toString())
-              && isInUse(clients.of(key))) {
-            losses.put(
-                key.toString(), clients.of(key).connections + " open and recent connections");
-          }
-        });
+    for (PlanDifference.Running pair : plans.running) {
+      VirtualServer.Key key = pair.key();
+      VirtualServer old = pair.old();
+      VirtualServer service = pair.pool();
+      if (service != null && (accessDiffers(old, service) || hasLessRoom(old, service))) {
+        losses.put(key.toString(), loss(old, service, clients.of(key)));
+      } else if (service == null && moved.contains(key.toString()) && isInUse(clients.of(key))) {
+        losses.put(key.toString(), clients.of(key).connections + " open and recent connections");
+      }
+    }
     return impacts.stream().map(i -> i.withForecast(losses.get(i.service()))).toList();
   }
 

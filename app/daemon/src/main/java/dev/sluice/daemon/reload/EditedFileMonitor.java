@@ -46,7 +46,8 @@ public final class EditedFileMonitor {
    * @param disk an executor that may block on disk I/O
    */
   public EditedFileMonitor(@Nullable ConfigFile source, RuntimeDir runtime, Executor disk) {
-    this.rolloutWarning = new RolloutWarningMonitor(runtime.rolloutWarning());
+    this.rolloutWarning =
+        new RolloutWarningMonitor(runtime.rolloutWarning(), runtime.rolloutLock());
     this.source = source;
     this.poll = new BackgroundPoll("polling files", disk, POLL_INTERVAL_NANOS);
   }

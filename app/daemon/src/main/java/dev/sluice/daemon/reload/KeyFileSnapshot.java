@@ -173,12 +173,13 @@ public record KeyFileSnapshot(
    * ConfigurationChanges}.
    */
   List<String> changesSince(KeyFileSnapshot before) {
-    return digests.entrySet().stream()
-        .filter(file -> {
-          String old = before.digests.get(file.getKey());
-          return old != null && !Objects.equals(old, file.getValue());
-        })
-        .map(file -> file.getKey() + " has new contents")
+    return editedSince(before).stream().map(file -> file + " has new contents").toList();
+  }
+
+  List<String> editedSince(KeyFileSnapshot before) {
+    return digests.keySet().stream()
+        .filter(before.digests::containsKey)
+        .filter(file -> !Objects.equals(before.digests.get(file), digests.get(file)))
         .toList();
   }
 }

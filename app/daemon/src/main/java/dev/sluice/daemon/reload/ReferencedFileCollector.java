@@ -38,7 +38,7 @@ final class ReferencedFileCollector {
    */
   private static final Pattern HARMLESS_OPTION = Pattern.compile("-[euxwB]+");
 
-  private static final String KEY_FILE_PREFIX = "file:";
+  static final String KEY_FILE_PREFIX = "file:";
 
   private final Map<String, ReferencedFile> filesByName = new LinkedHashMap<>();
 
@@ -52,6 +52,24 @@ final class ReferencedFileCollector {
     configuration.virtualServers().forEach(files::addService);
     configuration.selectedServices().forEach(selected -> files.addService(selected.service()));
     files.addCredentials(configuration);
+    return List.copyOf(files.filesByName.values());
+  }
+
+  /** Returns the script or the certificates of a health check. */
+  static List<ReferencedFile> collect(Checker check) {
+    var files = new ReferencedFileCollector();
+    switch (check) {
+      case Checker.Misc misc -> files.add(misc.script());
+      case Checker.Greeting greeting -> files.add(greeting.certificate());
+      case Checker.Http http -> files.add(http.tls() == null ? null : http.tls().certificate());
+      default -> {}
+    }
+    return List.copyOf(files.filesByName.values());
+  }
+
+  static List<ReferencedFile> collect(Script script) {
+    var files = new ReferencedFileCollector();
+    files.add(script);
     return List.copyOf(files.filesByName.values());
   }
 
@@ -98,12 +116,7 @@ final class ReferencedFileCollector {
   }
 
   private void addCredentials(Configuration configuration) {
-    ClientCertificate ssl = configuration.lvs().clientCertificate();
-    if (ssl != null) {
-      add(Kind.AUTHORITY, ssl.authority());
-      add(Kind.CERTIFICATE, ssl.certificate());
-      add(Kind.KEY, ssl.key());
-    }
+    add(configuration.lvs().clientCertificate());
     if (configuration.api() != null) {
       for (ApiSettings.Listener listener : configuration.api().listeners()) {
         add(Kind.CERTIFICATE, listener.certificate());
@@ -118,6 +131,14 @@ final class ReferencedFileCollector {
     }
     if (configuration.kubernetes() != null) {
       add(Kind.KUBECONFIG, configuration.kubernetes().kubeconfig());
+    }
+  }
+
+  private void add(@Nullable ClientCertificate ssl) {
+    if (ssl != null) {
+      add(Kind.AUTHORITY, ssl.authority());
+      add(Kind.CERTIFICATE, ssl.certificate());
+      add(Kind.KEY, ssl.key());
     }
   }
 

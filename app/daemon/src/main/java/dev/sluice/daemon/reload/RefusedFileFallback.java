@@ -60,6 +60,12 @@ final class RefusedFileFallback {
         || loaded.diagnostics().stream().anyMatch(d -> d.code().equals(LoadResult.NO_DIRECTOR));
   }
 
+  /** Reads the active configuration again, if the installed files are no longer the active ones. */
+  static Optional<LoadResult> readAccepted(RunOptions options, Path main) {
+    return new AcceptedConfigStore(options.runtimeDir())
+        .historyIfCurrent().stream().findFirst().flatMap(one -> load(options, main, one.files()));
+  }
+
   private static Optional<LoadResult> load(RunOptions options, Path main, FileSet files) {
     var tree =
         new ConfigTree(options.runtimeDir().directory().resolve("accepted"), main.toAbsolutePath());
@@ -74,7 +80,7 @@ final class RefusedFileFallback {
     } catch (IOException e) {
       LOG.log(
           System.Logger.Level.WARNING,
-          "the refused file {0} is started, because the last accepted one cannot be copied to {1}: {2}",
+          "the last accepted version of {0} is not used, because it cannot be copied to {1}: {2}",
           main,
           tree.root(),
           FileError.reason(e));

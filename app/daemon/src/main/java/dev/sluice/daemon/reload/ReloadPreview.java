@@ -18,13 +18,17 @@ import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -189,71 +193,47 @@ final class ReloadPreview {
       boolean force,
       @Nullable String daemonConflict,
       @Nullable Candidate candidate) {
-    String refusal = BrokenConfigReloadGuard.checkStructure(next);
-    if (refusal == null) {
-      refusal = daemonConflict;
+    Configuration before = running.loaded().configuration();
+    Configuration after = next.configuration();
+    String verb = candidate != null ? "apply" : "reload";
+    List<Supplier<@Nullable Diagnosis>> rules = new ArrayList<>();
+    rules.add(() -> diagnosis(BrokenConfigReloadGuard.checkStructure(next)));
+    rules.add(() -> diagnosis(daemonConflict));
+    rules.add(() -> diagnosis(namespace.refusal(after)));
+    rules.add(() -> keyFiles.refusal(options.vrrp()));
+    if (!force) {
+      rules.add(() -> findLosses(options, running, next, keyFiles, verb));
+      rules.add(() -> findLostServiceAddresses(next, verb));
     }
-    if (refusal == null) {
-      refusal = namespace.refusal(next.configuration());
+    if (!force && options.vrrp()) {
+      rules.add(() -> LoopbackNetworkRule.refusal(before, after, verb));
+      // A rollout compares all directors itself, and may be bringing this one back into agreement.
+      if (candidate == null || !candidate.rollsOut()) {
+        rules.add(() -> PeerCompatibilityRule.checkAgreement(before, after, verb));
+      }
+      rules.add(() -> FilteredVrrpRule.refusal(copyPorts(), after, verb));
+      rules.add(
+          () -> FilteredVrrpRule.refusalOnMaster(before, masters(), peerSummaries(), after, verb));
+      ConfigEnvironment host = ConfigEnvironment.ofThisHost();
+      Predicate<InetAddress> isLocal =
+          address -> host.hostAddresses().stream().anyMatch(own -> own.address().equals(address));
+      rules.add(() -> PeerCompatibilityRule.checkForeignFile(before, after, isLocal, verb));
     }
-    if (refusal != null) {
-      return Diagnosis.of(refusal);
-    }
-    Diagnosis badKey = keyFiles.refusal(options.vrrp());
-    if (badKey != null || force) {
-      return badKey;
-    }
-    String subcommand = candidate != null ? "apply" : "reload";
-    Diagnosis loss = findLosses(options, running, next, keyFiles, subcommand);
-    if (loss != null) {
-      return loss;
-    }
-    List<String> lostAddresses = target.describeLostServiceAddresses(next);
-    if (!lostAddresses.isEmpty()) {
-      return new Diagnosis(
-          String.join("; ", lostAddresses),
-          "keep the address in a pool, or delete the Service first; if the loss is intended, "
-              + ReloadAnswer.forceCommand(subcommand));
-    }
-    if (!options.vrrp()) {
-      return null;
-    }
-    Diagnosis loopback =
-        LoopbackNetworkRule.refusal(
-            running.loaded().configuration(), next.configuration(), subcommand);
-    if (loopback != null) {
-      return loopback;
-    }
-    // Skip this check for a rollout (apply --all). That command compares all directors itself, and
-    // may be bringing this director back into agreement.
-    Diagnosis disagreement =
-        candidate != null && candidate.rollsOut()
-            ? null
-            : PeerCompatibilityRule.checkAgreement(
-                running.loaded().configuration(), next.configuration(), subcommand);
-    if (disagreement != null) {
-      return disagreement;
-    }
-    Diagnosis filtered = FilteredVrrpRule.refusal(copyPorts(), next.configuration(), subcommand);
-    if (filtered == null) {
-      filtered =
-          FilteredVrrpRule.refusalOnMaster(
-              running.loaded().configuration(),
-              masters(),
-              peerSummaries(),
-              next.configuration(),
-              subcommand);
-    }
-    if (filtered != null) {
-      return filtered;
-    }
-    ConfigEnvironment environment = ConfigEnvironment.ofThisHost();
-    return PeerCompatibilityRule.checkForeignFile(
-        running.loaded().configuration(),
-        next.configuration(),
-        address ->
-            environment.hostAddresses().stream().anyMatch(local -> local.address().equals(address)),
-        subcommand);
+    return rules.stream().map(Supplier::get).filter(Objects::nonNull).findFirst().orElse(null);
+  }
+
+  private static @Nullable Diagnosis diagnosis(@Nullable String reason) {
+    return reason == null ? null : Diagnosis.of(reason);
+  }
+
+  private @Nullable Diagnosis findLostServiceAddresses(LoadResult next, String subcommand) {
+    List<String> lost = target.describeLostServiceAddresses(next);
+    return lost.isEmpty()
+        ? null
+        : new Diagnosis(
+            String.join("; ", lost),
+            "keep the address in a pool, or delete the Service first; if the loss is intended, "
+                + ReloadAnswer.forceCommand(subcommand));
   }
 
   /** Keeps a cluster's files that were refused for their errors from running after a restart. */

@@ -25,6 +25,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -249,12 +250,19 @@ public final class Reloader {
   public ReloadResult enableAppearedScripts() {
     Path file = options.configFile();
     ConfigFile source = namespace.source();
-    if (file == null || source == null || trial != null || refusal != null) {
+    if (file == null || source == null || trial != null) {
       return new ReloadResult.NoFile(target.generation());
     }
     LoadResult running = target.running().loaded();
-    LoadResult loaded = target.withPlaneDiagnostics(DaemonNamespace.load(options, source));
-    if (!loaded.text().checksums().equals(running.text().checksums())
+    boolean installed = refusal == null;
+    LoadResult loaded =
+        (installed
+                ? Optional.of(DaemonNamespace.load(options, source))
+                : RefusedFileFallback.readAccepted(options, file))
+            .map(target::withPlaneDiagnostics)
+            .orElse(running);
+    if (!AcceptedConfigRecorder.checksums(loaded, file)
+            .equals(AcceptedConfigRecorder.checksums(running, file))
         || loaded.scriptsNotRun().equals(running.scriptsNotRun())) {
       return new ReloadResult.NoFile(target.generation());
     }
@@ -262,7 +270,9 @@ public final class Reloader {
     LOG.log(System.Logger.Level.INFO, "a missing script has appeared, so {0} is read again", name);
     ReloadResult result =
         runGuarded(name, () -> validateAndActivate(name, loaded, false, null, null));
-    onReloaded(file, result);
+    if (installed) {
+      onReloaded(file, result);
+    }
     return result;
   }
 

@@ -6,10 +6,8 @@ import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 
 /**
@@ -22,42 +20,29 @@ final class RemovedServerFinder {
   private RemovedServerFinder() {}
 
   /**
-   * Returns one entry for each service of {@code before} that loses servers in {@code next}. If an
-   * entry's {@code allBut} is true, the entry lists the servers that stay, and otherwise the
-   * servers that are removed.
+   * Returns one entry for each running service that loses servers. If an entry's {@code allBut} is
+   * true, the entry lists the servers that stay, and otherwise the servers that are removed.
    */
-  static List<Departure> between(ServicePlan before, ServicePlan next) {
-    Map<VirtualServer.Key, VirtualServer> remaining = poolsByService(next);
+  static List<Departure> find(PlanDifference plans) {
     List<Departure> all = new ArrayList<>();
-    poolsByService(before)
-        .forEach((key, old) -> {
-          VirtualServer pool = remaining.get(key);
-          String name = ChangedServers.serviceName(key);
-          if (pool == null || (hasManagedVip(before, key) && !hasManagedVip(next, key))) {
-            all.add(new Departure(name, true, List.of()));
-          } else if (!old.sources().isEmpty() && pool.sources().isEmpty()) {
-            all.add(new Departure(name, true, List.copyOf(endpoints(next, pool, key))));
-          } else if (!old.realServers().equals(pool.realServers())) {
-            Set<String> removed = endpoints(before, old, key);
-            removed.removeAll(endpoints(next, pool, key));
-            if (!removed.isEmpty()) {
-              all.add(new Departure(name, false, List.copyOf(removed)));
-            }
-          }
-        });
+    for (PlanDifference.Running service : plans.running) {
+      VirtualServer.Key key = service.key();
+      VirtualServer old = service.old();
+      VirtualServer pool = service.pool();
+      String name = PlanDifference.name(key);
+      if (pool == null || (hasManagedVip(plans.before, key) && !hasManagedVip(plans.next, key))) {
+        all.add(new Departure(name, true, List.of()));
+      } else if (!old.sources().isEmpty() && pool.sources().isEmpty()) {
+        all.add(new Departure(name, true, List.copyOf(endpoints(plans.next, pool, key))));
+      } else if (!old.realServers().equals(pool.realServers())) {
+        Set<String> removed = endpoints(plans.before, old, key);
+        removed.removeAll(endpoints(plans.next, pool, key));
+        if (!removed.isEmpty()) {
+          all.add(new Departure(name, false, List.copyOf(removed)));
+        }
+      }
+    }
     return all;
-  }
-
-  /**
-   * Returns the pool of each service, which is the {@code virtual_server} block that lists its real
-   * servers. The services of a {@code virtual_server_group} share one pool.
-   */
-  static Map<VirtualServer.Key, VirtualServer> poolsByService(ServicePlan plan) {
-    Map<VirtualServer.Key, VirtualServer> services = new LinkedHashMap<>();
-    plan.pools()
-        .forEach((key, pool) ->
-            plan.groups().members(key).forEach(member -> services.put(member, pool)));
-    return services;
   }
 
   /**
@@ -73,7 +58,7 @@ final class RemovedServerFinder {
     Set<String> endpoints = new LinkedHashSet<>();
     pool.realServers().stream()
         .map(real -> new RealKey(real.address(), real.port()))
-        .map(real -> plan.groups().serverEndpoint(pool.key(), service, real))
+        .map(real -> PlanDifference.serverOf(plan, pool, service, real))
         .forEach(real -> endpoints.add(Addresses.endpoint(real.address(), real.port())));
     return endpoints;
   }

@@ -133,27 +133,28 @@ public final class RolloutPreview {
     Configuration before = running.loaded().configuration();
     Configuration next = loaded.configuration();
     List<String> changes = ConfigurationChanges.allBetween(before, next);
-    changes.addAll(KeyFileSnapshot.of(next).changesSince(running.keys()));
+    KeyFileSnapshot keyFiles = KeyFileSnapshot.of(next);
+    changes.addAll(keyFiles.changesSince(running.keys()));
     List<String> remarks = new ArrayList<>(target.describeOverrides(loaded));
     ConfigFileProblems.of(loaded, candidate.name()).forEach(fault -> remarks.add(fault.sentence()));
     remarks.addAll(ConfigFileProblems.newWarnings(running.loaded(), loaded));
     List<String> peers = unicastPeers(next);
-    ServicePlan planBefore = plan(before);
-    ServicePlan planAfter = plan(next);
-    var servers = new ChangedServers(planBefore, planAfter);
+    var plans = new PlanDifference(plan(before), plan(next));
+    ReplacedFiles replaced = ReplacedFiles.of(candidate, options.runtimeDir());
+    var servers = new ChangedServers(plans, replaced);
+    var disagreements =
+        new ArrayList<>(
+            VrrpPeerCompatibility.incompatibleChanges(
+                before.vrrpInstances(), next.vrrpInstances()));
+    replaced
+        .signingKeys(before, next, keyFiles.editedSince(running.keys()))
+        .forEach(key -> disagreements.add("authentication with the key in " + key));
     Cluster.Director self = next.cluster() == null ? null : next.cluster().self();
     String refusal =
         Objects.toString(
-            preview.validate(
-                loaded,
-                KeyFileSnapshot.of(loaded.configuration()),
-                running,
-                force,
-                daemonConflict,
-                candidate),
-            null);
+            preview.validate(loaded, keyFiles, running, force, daemonConflict, candidate), null);
     if (refusal != null) {
-      preview.recordRefusal(loaded, KeyFileSnapshot.of(next), running);
+      preview.recordRefusal(loaded, keyFiles, running);
     }
     return Answer.of(
         new ChangePreview(
@@ -161,7 +162,7 @@ public final class RolloutPreview {
             self == null ? null : self.name(),
             changes,
             remarks,
-            VrrpPeerCompatibility.incompatibleChanges(before.vrrpInstances(), next.vrrpInstances()),
+            disagreements,
             unicastPeers(before).stream().filter(peer -> !peers.contains(peer)).toList(),
             !next.vrrpInstances().isEmpty(),
             keyFile(next),
@@ -170,17 +171,15 @@ public final class RolloutPreview {
                 .distinct()
                 .toList(),
             unreadIncludeMatches(loaded, file),
-            RemovedServerFinder.between(planBefore, planAfter),
+            RemovedServerFinder.find(plans),
             servers.all(),
-            servers.checkSeconds(),
+            servers.checkSeconds() + replaced.effectSeconds(next),
             predictLinks(before, next),
             CandidateConfigInspector.inspect(
-                running.loaded(), loaded, planBefore, planAfter, clients, file),
+                running.loaded(), loaded, plans, replaced, clients, file),
             ClientLossForecast.addTo(
-                ServiceImpactAnalyzer.between(
-                    planBefore, planAfter, loaded.duplicatedSince(running.loaded())),
-                planBefore,
-                planAfter,
+                ServiceImpactAnalyzer.find(plans, loaded.duplicatedSince(running.loaded())),
+                plans,
                 clients),
             refusal != null && refusal.contains(ReloadAnswer.forceCommand("apply"))
                 ? Failure.Code.FORCE_REQUIRED

@@ -4,8 +4,12 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /**
@@ -19,16 +23,18 @@ import java.util.List;
  */
 final class RolloutWarningMonitor {
   private final Path file;
+  private final Path lock;
   private String lastText = "";
   private volatile List<Problem> problems = List.of();
 
-  RolloutWarningMonitor(Path file) {
+  RolloutWarningMonitor(Path file, Path lock) {
     this.file = file;
+    this.lock = lock;
   }
 
   /**
    * Reads the warning file. The warning is reported only when two consecutive polls find the same
-   * text, because a successful rollout usually removes it at once.
+   * text, and its command has ended, because a successful rollout removes it in the end.
    */
   void poll() {
     String previousText = lastText;
@@ -39,10 +45,20 @@ final class RolloutWarningMonitor {
     }
     if (lastText.isEmpty()) {
       problems = List.of();
-    } else if (lastText.equals(previousText)) {
+    } else if (lastText.equals(previousText) && !isRolloutRunning()) {
       ProblemCode code = ProblemCode.ROLLOUT_INCOMPLETE;
       String remedy = code.remedy() + "; if you have copied the files yourself, remove " + file;
       problems = List.of(code.of(Subject.DIRECTOR, lastText, remedy));
+    }
+  }
+
+  private boolean isRolloutRunning() {
+    try (var channel = FileChannel.open(lock, StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS)) {
+      return channel.tryLock(0, Long.MAX_VALUE, true) == null;
+    } catch (OverlappingFileLockException _) {
+      return true;
+    } catch (IOException _) {
+      return false;
     }
   }
 

@@ -34,10 +34,7 @@ import org.jspecify.annotations.Nullable;
  * impacts with the counters to decide whether a change has lost clients. This class does no I/O.
  */
 public final class ServiceImpactAnalyzer {
-  private final ServicePlan before;
-  private final ServicePlan next;
-  private final Map<VirtualServer.Key, VirtualServer> servicesBefore;
-  private final Map<VirtualServer.Key, VirtualServer> servicesNext;
+  private final PlanDifference plans;
   private final Map<InetAddress, Set<String>> vipLocationsBefore;
   private final Map<InetAddress, Set<String>> vipLocationsNext;
   private final List<MarkRule> newRules;
@@ -45,34 +42,27 @@ public final class ServiceImpactAnalyzer {
   /** For each server address or discovery source, the first service to which the change adds it. */
   private final Map<Object, VirtualServer.Key> newServiceByServer = new HashMap<>();
 
-  private ServiceImpactAnalyzer(
-      ServicePlan before, ServicePlan next, Predicate<VirtualServer.Key> duplicated) {
-    this.before = before;
-    this.next = next;
-    servicesBefore = RemovedServerFinder.poolsByService(before);
-    servicesNext = RemovedServerFinder.poolsByService(next);
-    vipLocationsBefore = vipLocations(before);
-    vipLocationsNext = vipLocations(next);
-    Set<MarkRule> known = Set.copyOf(before.rules());
-    newRules = next.rules().stream().filter(rule -> !known.contains(rule)).toList();
-    if (!servicesNext.keySet().containsAll(servicesBefore.keySet())) {
-      servicesNext.forEach(
-          (key, service) -> recordAddedServers(key, service, duplicated.test(key)));
+  private ServiceImpactAnalyzer(PlanDifference plans, Predicate<VirtualServer.Key> duplicated) {
+    this.plans = plans;
+    vipLocationsBefore = vipLocations(plans.before);
+    vipLocationsNext = vipLocations(plans.next);
+    Set<MarkRule> known = Set.copyOf(plans.before.rules());
+    newRules = plans.next.rules().stream().filter(rule -> !known.contains(rule)).toList();
+    if (plans.running.stream().anyMatch(service -> service.pool() == null)) {
+      plans.planned.forEach(service -> recordAddedServers(service, duplicated.test(service.key())));
     }
   }
 
   /**
-   * Returns one impact for each service of {@code before}, in the same order.
+   * Returns one impact for each running service.
    *
    * @param duplicated selects the services for which the change adds a second {@code
    *     virtual_server} block
    */
-  public static List<ServiceImpact> between(
-      ServicePlan before, ServicePlan next, Predicate<VirtualServer.Key> duplicated) {
-    var impacts = new ServiceImpactAnalyzer(before, next, duplicated);
-    List<ServiceImpact> all = new ArrayList<>();
-    impacts.servicesBefore.forEach((key, old) -> all.add(impacts.impactOn(key, old)));
-    return all;
+  public static List<ServiceImpact> find(
+      PlanDifference plans, Predicate<VirtualServer.Key> duplicated) {
+    var impacts = new ServiceImpactAnalyzer(plans, duplicated);
+    return plans.running.stream().map(s -> impacts.impactOn(s.key(), s.old(), s.pool())).toList();
   }
 
   /**
@@ -81,15 +71,14 @@ public final class ServiceImpactAnalyzer {
    * service, which then has a second block ({@code duplicated}). That block may contain only
    * servers that the service already had, so all servers of such a service count as added.
    */
-  private void recordAddedServers(
-      VirtualServer.Key key, VirtualServer service, boolean duplicated) {
+  private void recordAddedServers(PlanDifference.Planned service, boolean duplicated) {
     Set<Object> oldServers =
-        Stream.ofNullable(servicesBefore.get(key))
+        Stream.ofNullable(service.old())
             .flatMap(ServiceImpactAnalyzer::servers)
             .collect(Collectors.toSet());
-    servers(service)
+    servers(service.pool())
         .filter(s -> duplicated || !oldServers.contains(s))
-        .forEach(s -> newServiceByServer.putIfAbsent(s, key));
+        .forEach(s -> newServiceByServer.putIfAbsent(s, service.key()));
   }
 
   /**
@@ -102,8 +91,8 @@ public final class ServiceImpactAnalyzer {
         service.sources().stream().map(source -> source.origin().name()));
   }
 
-  private ServiceImpact impactOn(VirtualServer.Key key, VirtualServer old) {
-    VirtualServer service = servicesNext.get(key);
+  private ServiceImpact impactOn(
+      VirtualServer.Key key, VirtualServer old, @Nullable VirtualServer service) {
     if (service == null) {
       VirtualServer.Key other =
           servers(old)
@@ -158,31 +147,11 @@ public final class ServiceImpactAnalyzer {
     Set<Target> oldTargets = targets(old);
     Set<Target> newTargets = targets(service);
     if (!oldLimits.synProxy().equals(newLimits.synProxy())
-        || (usesDefaultLocalAddress(service)
-            && !defaultLocalVips(before, key).equals(defaultLocalVips(next, key)))
+        || plans.changesLocalAddresses(key, service)
         || !(oldTargets.containsAll(newTargets) || newTargets.containsAll(oldTargets))) {
       risks.addAll(List.of(FailureReason.REFUSED, FailureReason.UNANSWERED, FailureReason.OTHER));
     }
     return risks;
-  }
-
-  /**
-   * Returns the VIPs among which full NAT chooses a service's default local addresses, each with
-   * its device and whether it moves with the service. If they change, the servers may see a source
-   * address that they do not allow.
-   */
-  private static Set<?> defaultLocalVips(ServicePlan plan, VirtualServer.Key service) {
-    return plan.plane().virtualAddresses().stream()
-        .filter(vip -> !vip.announced() && !vip.unusableFor().contains(service))
-        .map(vip -> List.of(vip.device(), vip.address(), vip.movesWith().contains(service)))
-        .collect(Collectors.toSet());
-  }
-
-  private static boolean usesDefaultLocalAddress(VirtualServer service) {
-    return service.serversAndTemplates().stream()
-        .map(server -> server.forwarding())
-        .filter(forwarding -> forwarding.method() == ForwardingMethod.FULLNAT)
-        .anyMatch(forwarding -> forwarding.fullNat().localAddresses().isEmpty());
   }
 
   /** The address, port and forwarding method with which a service reaches one of its servers. */
@@ -231,10 +200,10 @@ public final class ServiceImpactAnalyzer {
    */
   private @Nullable String matchChange(VirtualServer.Key key) {
     List<MarkRule> rules =
-        before.rules().stream()
+        plans.before.rules().stream()
             .filter(rule -> VirtualServer.Key.ofMark(rule.mark(), rule.ipVersion()).equals(key))
             .toList();
-    if (!rules.stream().allMatch(next.rules()::contains)) {
+    if (!rules.stream().allMatch(plans.next.rules()::contains)) {
       return "its match lines have changed";
     }
     return vipLocationsBefore.entrySet().stream()

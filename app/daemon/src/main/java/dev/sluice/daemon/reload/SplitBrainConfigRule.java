@@ -117,8 +117,7 @@ final class SplitBrainConfigRule {
                     Addresses.text(Objects.requireNonNull(source(instance))),
                     directorName(next, master.get()),
                     instance.name()),
-            "apply the file on the other directors first, as 'sluice apply --all' does, and let"
-                + " IP protocol 112 pass the firewalls");
+            "let IP protocol 112 (VRRP), and the TCP and UDP port of connection sync (8849 by default), pass the firewalls of all directors; the master's file must list this director too, which --all ensures");
       }
     }
     return null;

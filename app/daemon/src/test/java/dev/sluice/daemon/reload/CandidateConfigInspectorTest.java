@@ -36,8 +36,10 @@ class CandidateConfigInspectorTest {
     return CandidateConfigInspector.inspect(
         running,
         next,
-        ServicePlan.of(running.configuration(), true, true),
-        ServicePlan.of(next.configuration(), true, true),
+        new PlanDifference(
+            ServicePlan.of(running.configuration(), true, true),
+            ServicePlan.of(next.configuration(), true, true)),
+        ReplacedFiles.NONE,
         new RecentClients(List.of()),
         folder.resolve("sluice.conf"));
   }
@@ -170,7 +172,6 @@ class CandidateConfigInspectorTest {
   @CsvSource({
     "'', real_server 192.0.2.22 80 {;}, 192.0.2.22 null",
     "'', sorry_server 192.0.2.22 80, 192.0.2.22 null",
-    "'', real_server 192.0.2.22 80 {;lvs_method NAT;}, ''",
     "'', real_server 192.0.2.22 80 {;lvs_method TUN;}, 192.0.2.22 null",
     "real_server 192.0.2.22 80 {;}, real_server 192.0.2.22 80 {;weight 0;}, ''",
     "real_server 192.0.2.22 80 {;weight 0;}, real_server 192.0.2.22 80 {;}, 192.0.2.22 null",
@@ -181,6 +182,22 @@ class CandidateConfigInspectorTest {
     assertThat(uses.stream().map(u -> String.join(",", u.servers()) + " " + u.obstacle()))
         .isEqualTo(expected.isEmpty() ? List.of() : List.of(expected));
     assertThat(uses).allMatch(use -> use.witnesses().contains("192.0.2.21"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "DR, 80, NAT, 8080, 8080 null",
+    "NAT, 80, NAT, 8080, 8080 null",
+    "NAT, 80, FNAT, 80, 80 true",
+    "FNAT, 80, FNAT;local_address 192.0.2.5, 80, 80 true",
+    "FNAT, 80, FNAT;persistence_timeout 9, 80, ''"
+  })
+  void eachChangedWayOfAQuietServiceIsListed(
+      String oldKind, int oldPort, String kind, int port, String expected) {
+    String form = service("real_server 192.0.2.21 %d {;}").replace("DR", "%s");
+    assertThat(inspect(form.formatted(oldKind, oldPort), form.formatted(kind, port)).vips())
+        .map(use -> use.port() + " " + use.way().full())
+        .isEqualTo(expected.isEmpty() ? List.of() : List.of(expected));
   }
 
   @Test

@@ -89,8 +89,10 @@ class ClientLossMonitorTest {
     watch.onChange(
         new ClientLossMonitor.Change(
             Instant.EPOCH, "web changed (deny)", running, next, _ -> false, watched),
-        ServiceImpactAnalyzer.between(
-            ServicePlan.of(running, true, true), ServicePlan.of(next, true, true), _ -> false));
+        ServiceImpactAnalyzer.find(
+            new PlanDifference(
+                ServicePlan.of(running, true, true), ServicePlan.of(next, true, true)),
+            _ -> false));
     running = next;
   }
 

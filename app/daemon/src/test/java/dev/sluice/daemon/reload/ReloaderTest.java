@@ -179,6 +179,45 @@ class ReloaderTest {
   }
 
   @Test
+  void aScriptThatAppearsAfterARefusedReloadIsEnabled() throws IOException {
+    Path script = folder.resolve("up.sh");
+    Files.writeString(file, service(2).replace("weight 2", "weight 2\n notify_up " + script));
+    reloader.reload(true, null);
+    assertThat(engine.running.loaded().scriptsNotRun()).isNotEmpty();
+    Files.writeString(file, service(3) + "{");
+    assertThat(reloader.reload(false, null)).isInstanceOf(ReloadResult.Refused.class);
+
+    assertThat(Files.writeString(script, "#!/bin/sh\n").toFile().setExecutable(true)).isTrue();
+    assertThat(reloader.enableAppearedScripts()).isInstanceOf(ReloadResult.Applied.class);
+    assertThat(engine.running.loaded().scriptsNotRun()).isEmpty();
+    assertThat(engine.weight()).isEqualTo(2);
+    assertThat(reloader.problems()).as("the installed file is still refused").hasSize(1);
+  }
+
+  @Test
+  void aFileThatIsEditedDuringItsReloadIsNotStoredAsActive() throws IOException {
+    reloader.reload(false, null);
+    Files.writeString(file, service(2));
+    reloader.onStarted(file, engine.running.loaded());
+    assertThat(RuntimeDir.of(folder.toString(), Map.of()).runningFile()).hasContent(service(1));
+  }
+
+  @Test
+  void aRollbackOfTheMainFileSaysWhatElseItWouldLoseOrKeep() throws IOException {
+    var store = new AcceptedConfigStore(RuntimeDir.of(folder.toString(), Map.of()));
+    Path included = Files.writeString(folder.resolve("web.conf"), service(2));
+    Files.writeString(file, "include web.conf\n");
+    reloader.reload(false, null);
+    Files.writeString(file, "include web.conf\n# a comment\n");
+    assertThat(store.rollbackWarning(file).orElseThrow()).contains("edits that are not active");
+    reloader.reload(false, null);
+    assertThat(store.rollbackWarning(file)).isEmpty();
+    Files.writeString(included, service(3));
+    reloader.reload(false, null);
+    assertThat(store.rollbackWarning(file).orElseThrow()).contains("may be an earlier one");
+  }
+
+  @Test
   void aDriversExceptionFailsTheReloadAndRestoresWhatRanBefore() throws IOException {
     Path _ = Files.writeString(file, service(14));
     assertThat(reloader.reload(false, null))

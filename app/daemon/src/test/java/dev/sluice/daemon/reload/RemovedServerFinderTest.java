@@ -21,7 +21,7 @@ class RemovedServerFinderTest {
   }
 
   private static List<Departure> between(String before, String next) {
-    return RemovedServerFinder.between(plan(before), plan(next));
+    return RemovedServerFinder.find(new PlanDifference(plan(before), plan(next)));
   }
 
   private static ServicePlan plan(String text) {

@@ -56,7 +56,7 @@ public enum ProblemCode {
   ADDRESS_TAKEN(
       CRITICAL,
       "Another machine answers ARP or neighbor discovery for a virtual address.",
-      "remove the address there; on a real server, hide it with 'sluice realserver script VIP | ssh root@SERVER sh'"),
+      "remove the address there; on a real server, hide it with 'sluice realserver script VIP | ssh SERVER sh'"),
   ADDRESS_NOT_ADDED(
       CRITICAL,
       "A master could not add a virtual address to its interface.",
@@ -72,7 +72,7 @@ public enum ProblemCode {
   SERVER_LOOPS(
       CRITICAL,
       "A server sends the clients' packets back to the director.",
-      "put the virtual address on the server's loopback interface; 'sluice realserver script VIP | ssh root@SERVER sh' does that"),
+      "put the virtual address on the server's loopback interface; 'sluice realserver script VIP | ssh SERVER sh' does that"),
   LOCAL_PORTS_EXHAUSTED(
       CRITICAL,
       "Full NAT has no free local port to a server, so new clients are dropped.",
@@ -220,7 +220,7 @@ public enum ProblemCode {
   PEER_FILES_DIFFER(
       WARNING,
       "A script, certificate, key, token or server list that the configuration names has other contents on a peer, or is missing on one. 'sluice edit' and 'sluice apply --all' replace such a file only with --copy FILE. Directors of one site with a cluster block compare them by keyed digests, except compiled programs. A differing credential is only a notice.",
-      "copy the right file to the other directors; if each needs its own, give each another path on an @NAME line"),
+      "run 'sluice edit --copy FILE' on the director that has the right file, for a certificate also with its key; copy a file outside the configuration's folder by hand; if each needs its own, give each another path on an @NAME line"),
   PEER_LACKS_FLOATING_ADDRESS(
       WARNING,
       "A peer runs the VRRP instance of a floating address, but has no floating_address block for it, so the address would not follow a failover.",

@@ -419,7 +419,8 @@ public sealed interface Request {
           in.choice("method", VipProbe.Method.values(), VipProbe.Method::name),
           (int) in.unsigned("port", 65_535),
           in.flag("checksum"),
-          clients);
+          clients,
+          in.flag("full") ? Boolean.TRUE : null);
     }
   }
 

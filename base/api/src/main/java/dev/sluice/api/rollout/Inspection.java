@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param references the named files that are below the configuration's folder; null if the daemon
  *     is too old to list them
  * @param vrrpKeys those of the {@code compared} paths that are keys of {@code auth_hmac}
+ * @param effectSeconds how long it takes until the new contents of replaced files show in the
+ *     status
  */
 @Json
 public record Inspection(
@@ -22,7 +24,8 @@ public record Inspection(
     List<VipUse> vips,
     List<NewCheck> newChecks,
     @Nullable List<Reference> references,
-    List<String> vrrpKeys) {
+    List<String> vrrpKeys,
+    int effectSeconds) {
   public Inspection {
     // An older daemon or agent does not send these fields.
     newChecks = newChecks == null ? List.of() : newChecks;
@@ -68,6 +71,7 @@ public record Inspection(
    * @param pool the service as {@link ChangePreview.Server} names it; a group of services has
    *     several VIPs
    * @param service this VIP with its port and protocol, for messages
+   * @param port the port at which the packets arrive on the servers
    * @param servers the addresses of the servers
    * @param discovers whether the servers that discovery finds are new too
    * @param witnesses some servers that already get such packets

@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  *     ones were overwritten
  * @param membersBefore the directors that {@code before} names; empty if this director had missed
  *     changes
+ * @param copies the scripts, certificates and other referenced files that the rollout has written
+ *     on this director
  */
 @Json
 public record LastRollout(
@@ -21,4 +23,24 @@ public record LastRollout(
     List<Member> members,
     FileSet after,
     @Nullable FileSet before,
-    List<Member> membersBefore) {}
+    List<Member> membersBefore,
+    List<Copy> copies) {
+  public LastRollout {
+    // An older version does not store this field.
+    copies = copies == null ? List.of() : copies;
+  }
+
+  /** Returns whether the rollout has changed nothing but copied files, on whichever director. */
+  public boolean keepsConfiguration() {
+    return before != null && before.checksums().equals(after.checksums());
+  }
+
+  /**
+   * The checksums of a copied file. Its previous contents stay beside it as {@code .NAME.previous},
+   * so that no private key gets into this record.
+   *
+   * @param before null if the director had no such file
+   */
+  @Json
+  public record Copy(String name, @Nullable String before, String after) {}
+}

@@ -33,6 +33,10 @@ public sealed interface Step {
     READ_FILES,
     /** Reads the accepted revisions. The response is a {@link StoredRevision.History}. */
     READ_HISTORY,
+    /**
+     * Adds the files that the last rollout has copied to a rollback. Answered by {@link Restored}.
+     */
+    RESTORE_COPIES,
     /** Waits for the {@link Verdict} on the trial, for a few seconds at most. */
     VERIFY,
     /** Installs the offered files, which ends the trial. */
@@ -74,9 +78,12 @@ public sealed interface Step {
   /**
    * Stores the {@link LastRollout}. During a trial, it is stored only when the first file is
    * installed.
+   *
+   * @param onlyCopies whether the rollout is a change of referenced files alone, as opposed to a
+   *     repetition of the last rollout, which has the same configuration too
    */
   @Json
-  record Begin(long number, List<Member> members) implements Step {}
+  record Begin(long number, List<Member> members, boolean onlyCopies) implements Step {}
 
   /**
    * Collects what the directors compare before a change. It is sent only to a director whose
@@ -156,6 +163,10 @@ public sealed interface Step {
       List<String> unrecorded,
       @Nullable String key,
       @Nullable SideEffects effects) {}
+
+  /** The completed offer of a rollback, with a sentence for each copied file that stays or goes. */
+  @Json
+  record Restored(Offered offered, List<String> notes) {}
 
   /**
    * The facts that are compared between the directors before a change.

@@ -33,17 +33,32 @@ public record VipProbe(String server, String vip, int port, @Nullable Way way) {
    *
    * @param port the UDP port of GUE, and otherwise 0
    * @param checksum whether the tunnel's header has a checksum
-   * @param clients for NAT, the source addresses to try; a reply to any of them passes the probe
+   * @param clients for NAT, the source addresses to try; a reply to any of them passes the probe.
+   *     Without any, the daemon takes an address that is reserved for tests.
+   * @param full true for full NAT, and otherwise null; an older command could not read another
+   *     {@link Method}
    */
   @Json
-  public record Way(Method method, int port, boolean checksum, List<String> clients) {
+  public record Way(
+      Method method, int port, boolean checksum, List<String> clients, @Nullable Boolean full) {
+    /** The way by NAT for a service without known clients. */
+    public static final Way NAT = nat(List.of());
+
+    /** The way from the local addresses that the data plane uses for the server. */
+    public static final Way FULL_NAT = new Way(Method.NAT, 0, false, List.of(), true);
+
     public Way {
       clients = clients == null ? List.of() : List.copyOf(clients);
     }
 
     /** Returns the way by NAT for these clients. */
     public static Way nat(List<String> clients) {
-      return new Way(Method.NAT, 0, false, clients);
+      return new Way(Method.NAT, 0, false, clients, null);
+    }
+
+    /** Returns whether the packets go to the server's own address, and not to the VIP. */
+    public boolean translates() {
+      return method == Method.NAT;
     }
   }
 
@@ -58,8 +73,9 @@ public record VipProbe(String server, String vip, int port, @Nullable Way way) {
      */
     ROUTED,
     /**
-     * No probe was sent, because the server is this host or its MAC address is not known. With NAT,
-     * this is also the result for a server that does not even answer this host's own address.
+     * No probe was sent, because the server is this host or its MAC address is not known. With NAT
+     * or full NAT, this is also the result for a server that does not even answer this host's own
+     * address.
      */
     NOT_SENT
   }

@@ -53,7 +53,12 @@ final class NatReturnProbe {
     }
     Map<Target, Result> results = new HashMap<>();
     planned.forEach((target, requests) -> {
-      if (requests.ofClients.stream().anyMatch(q -> replies.get(q.target()) != Direct.SILENT)) {
+      if (replies.get(requests.own.target()) == Direct.REFUSES
+          && requests.ofClients.stream()
+              .noneMatch(q -> replies.get(q.target()) == Direct.ANSWERS)) {
+        results.put(target, Result.REFUSED);
+      } else if (requests.ofClients.stream()
+          .anyMatch(q -> replies.get(q.target()) != Direct.SILENT)) {
         results.put(target, Result.ACCEPTED);
       } else if (replies.get(requests.own.target()) == Direct.ANSWERS) {
         results.put(target, Result.SILENT);

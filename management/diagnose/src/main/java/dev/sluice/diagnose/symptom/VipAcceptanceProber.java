@@ -2,10 +2,13 @@ package dev.sluice.diagnose.symptom;
 
 import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.rollout.VipProbe.Result;
+import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.diagnose.symptom.FailingServerProbe.Target;
 import dev.sluice.linux.SyscallException;
+import dev.sluice.lvs.DataPlane;
 import java.io.IOException;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
@@ -17,10 +20,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tests whether real servers answer the packets of a service, by direct routing, through a tunnel
- * or by NAT. The daemon runs these probes on request, for example during a rollout; the calling
- * thread blocks meanwhile. Except for NAT, the test also works on a backup, and {@code realserver
- * --drop-refusals} lets the server's reset for this SYN pass.
+ * Tests whether real servers answer the packets of a service, by direct routing, through a tunnel,
+ * by NAT or by full NAT. The daemon runs these probes on request, for example during a rollout; the
+ * calling thread blocks meanwhile. With direct routing and tunnels, the test also works on a
+ * backup, and {@code realserver --drop-refusals} lets the server's reset for this SYN pass.
  */
 public final class VipAcceptanceProber {
   private static final System.Logger LOG = System.getLogger(VipAcceptanceProber.class.getName());
@@ -31,10 +34,19 @@ public final class VipAcceptanceProber {
    * Sends the probes, and waits for up to a second for each address family and forwarding method.
    *
    * @param vips the addresses of all services, which no probe is sent from
+   * @param fullNat the data plane's local addresses for each server with full NAT
    */
-  public static VipProbe.Results send(List<VipProbe> probes, Set<InetAddress> vips) {
+  public static VipProbe.Results send(
+      List<VipProbe> probes, Set<InetAddress> vips, List<DataPlane.LocalPorts> fullNat) {
     Map<VipProbe, Target> asked = new HashMap<>();
-    probes.forEach(probe -> asked.computeIfAbsent(probe, VipAcceptanceProber::parse));
+    Map<VipProbe, FullNatProbe.Target> connected = new HashMap<>();
+    for (VipProbe probe : probes) {
+      if (probe.way() != null && Boolean.TRUE.equals(probe.way().full())) {
+        connected.computeIfAbsent(probe, _ -> fullNatTarget(probe, fullNat));
+      } else {
+        asked.computeIfAbsent(probe, VipAcceptanceProber::parse);
+      }
+    }
     Set<InetAddress> routed =
         LinkFaultProbe.routers(
                 asked.values().stream().map(Target::server).collect(Collectors.toSet()))
@@ -73,11 +85,36 @@ public final class VipAcceptanceProber {
         translated.forEach(
             (probe, a) -> results.put(probe, answers.getOrDefault(a, Result.NOT_SENT)));
       }
+      if (!connected.isEmpty()) {
+        var answers = FullNatProbe.probe(List.copyOf(connected.values()));
+        connected.forEach(
+            (probe, a) -> results.put(probe, answers.getOrDefault(a, Result.NOT_SENT)));
+      }
     } catch (IOException | SyscallException e) {
       LOG.log(System.Logger.Level.DEBUG, "cannot probe servers: {0}", e.getMessage());
     }
     return new VipProbe.Results(
         probes.stream().map(probe -> results.getOrDefault(probe, Result.NOT_SENT)).toList());
+  }
+
+  private static FullNatProbe.@Nullable Target fullNatTarget(
+      VipProbe probe, List<DataPlane.LocalPorts> fullNat) {
+    InetAddress server = address(probe.server());
+    InetAddress vip = address(probe.vip());
+    List<InetAddress> sources =
+        fullNat.stream()
+            .filter(
+                one -> one.server().address().equals(server) && one.server().port() == probe.port())
+            .flatMap(one -> one.sourceAddresses().entrySet().stream())
+            .filter(
+                of -> of.getKey().protocol() == Protocol.TCP && of.getKey().address().equals(vip))
+            .flatMap(of -> of.getValue().stream())
+            .distinct()
+            .limit(VipProbe.MAX_CLIENTS)
+            .toList();
+    return sources.isEmpty()
+        ? null
+        : new FullNatProbe.Target(new InetSocketAddress(server, probe.port()), sources);
   }
 
   private static Tunnel tunnel(VipProbe.Way way) {
@@ -88,11 +125,14 @@ public final class VipAcceptanceProber {
   }
 
   private static List<InetAddress> clients(VipProbe.Way way, Target target) {
-    return way.clients().stream()
-        .map(VipAcceptanceProber::address)
-        .filter(Objects::nonNull)
-        .filter(client -> client.getClass() == target.server().getClass())
-        .toList();
+    // These networks are reserved for tests (RFC 2544 and 5180), so no real client sees the reply.
+    String standIn = target.server() instanceof Inet4Address ? "198.18.0.1" : "2001:2::1";
+    return (way.clients().isEmpty() ? List.of(standIn) : way.clients())
+        .stream()
+            .map(VipAcceptanceProber::address)
+            .filter(Objects::nonNull)
+            .filter(client -> client.getClass() == target.server().getClass())
+            .toList();
   }
 
   /**
