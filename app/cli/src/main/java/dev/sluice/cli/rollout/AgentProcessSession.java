@@ -114,7 +114,7 @@ final class AgentProcessSession implements RolloutAgentSession {
         + ")"
         + switch (process.exitValue()) {
           case EXIT_SSH_FAILED ->
-              "; ssh must work for root, or for the user who runs sudo; --ssh sets another user, port or key";
+              "; ssh must work for root, or for the user who runs sudo; --ssh 'ssh -l admin' --sudo sets another user";
           case EXIT_COMMAND_NOT_FOUND -> "; ssh must be installed here, and sluice there";
           default ->
               lastError.startsWith("sudo:")

@@ -1,5 +1,6 @@
 package dev.sluice.cli.rollout;
 
+import dev.sluice.api.rollout.ChangePreview;
 import dev.sluice.api.rollout.Inspection;
 import dev.sluice.api.rollout.LastRollout.Copy;
 import dev.sluice.api.rollout.RunningFiles;
@@ -69,14 +70,14 @@ final class CopiedFiles {
    * Takes the files of a change, and repeats its preview. The files that nothing uses yet exist at
    * their real paths meanwhile. The others would take effect at once, and wait for the trial.
    */
-  <T> T supply(List<SuppliedFile> files, Inspection inspection, Supplier<T> preview) {
+  <T> T supply(List<SuppliedFile> files, ChangePreview change, Supplier<T> preview) {
     try {
       for (SuppliedFile file : files) {
         String name = file.text().name();
-        Inspection.Reference reference = reference(inspection, name).orElse(null);
-        if (reference == null) {
-          throw CommandException.failed("the configuration names no file " + name);
-        }
+        Inspection.Reference reference =
+            change
+                .reference(name)
+                .orElseThrow(() -> CommandException.failed("nothing names " + name));
         host.requireWritable(name);
         supplied.put(name, file);
         if (reference.present()) {
@@ -91,20 +92,13 @@ final class CopiedFiles {
     }
   }
 
-  private static Optional<Inspection.Reference> reference(Inspection inspection, String name) {
-    return Stream.ofNullable(inspection.references())
-        .flatMap(List::stream)
-        .filter(file -> file.name().equals(name))
-        .findFirst();
-  }
-
   /**
    * Takes the previous contents of the last rollout's files, and returns a sentence for each file
    * that stays or is removed.
    *
-   * @param inspection the inspection of the configuration that the rollback restores
+   * @param change the preview of the configuration that the rollback restores
    */
-  List<String> restore(List<Copy> copies, Inspection inspection, RunningFiles running) {
+  List<String> restore(List<Copy> copies, ChangePreview change, RunningFiles running) {
     restores = true;
     Map<Copy, SuppliedFile> current = new LinkedHashMap<>();
     copies.forEach(copy -> find(copy.name()).ifPresent(file -> current.put(copy, file)));
@@ -118,8 +112,10 @@ final class CopiedFiles {
           host.readPrevious(copy.name()).filter(old -> old.text().checksum().equals(copy.before()));
       if (hasChanged(copy, file)) {
         notes.add(stays(path, "it has changed since"));
+      } else if (renewed && isPem(file)) {
+        notes.add(stays(path, "it may belong to a certificate or key that has changed since"));
       } else if (copy.before() == null) {
-        if (reference(inspection, copy.name()).isEmpty()) {
+        if (change.reference(copy.name()).isEmpty()) {
           obsolete.add(copy.name());
           notes.add(path + " is removed");
         }
@@ -127,9 +123,7 @@ final class CopiedFiles {
         if (!file.text().checksum().equals(copy.before())) {
           notes.add(stays(path, "the copy of its previous contents is gone"));
         }
-      } else if (renewed && isPem(file)) {
-        notes.add(stays(path, "it may belong to a certificate or key that has changed since"));
-      } else if (inspection.vrrpKeys().contains(path)) {
+      } else if (change.inspection() != null && change.inspection().vrrpKeys().contains(path)) {
         notes.add(stays(path, "with different keys of auth_hmac, each director becomes master"));
       } else {
         host.requireWritable(copy.name());

@@ -247,6 +247,11 @@ final class LocalRolloutAgentHost implements RolloutAgentHost {
   }
 
   @Override
+  public void recoverReferenced(String name) {
+    change(path(name), () -> SuppliedFiles.recover(path(name)));
+  }
+
+  @Override
   public Optional<SuppliedFile> readPrevious(String name) {
     return onDisk("read", path(name), () -> SuppliedFiles.readPrevious(path(name), name));
   }

@@ -1,13 +1,13 @@
 package dev.sluice.cli.rollout;
 
 import dev.sluice.api.rollout.Inspection;
-import dev.sluice.api.rollout.LastRollout;
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.api.rollout.SuppliedFile;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.OptionParsers;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -57,7 +57,8 @@ final class ReferencedFileDistribution {
    */
   List<RolloutParticipant> supply(List<String> requests) {
     Set<String> names = new TreeSet<>();
-    all.forEach(director -> references(director).forEach(file -> names.add(file.name())));
+    all.forEach(
+        director -> director.preview().references().forEach(file -> names.add(file.name())));
     Set<String> requested = new HashSet<>();
     for (String request : requests) {
       Optional<String> name =
@@ -97,13 +98,14 @@ final class ReferencedFileDistribution {
 
   private void plan(String name, boolean requested) {
     List<RolloutParticipant> users =
-        all.stream().filter(p -> reference(p, name).isPresent()).toList();
+        all.stream().filter(p -> p.preview().reference(name).isPresent()).toList();
     List<RolloutParticipant> lacking =
-        users.stream().filter(p -> !reference(p, name).orElseThrow().present()).toList();
-    if (!requested && !users.stream().allMatch(p -> reference(p, name).orElseThrow().automatic())) {
+        users.stream().filter(p -> !p.preview().reference(name).orElseThrow().present()).toList();
+    if (!requested
+        && !users.stream().allMatch(p -> p.preview().reference(name).orElseThrow().automatic())) {
       return;
     }
-    Optional<SuppliedFile> operators = readBesideMainFile(name);
+    Optional<SuppliedFile> operators = readBesideMainFile(name, requested);
     if (!requested && lacking.isEmpty() && operators.isEmpty()) {
       return;
     }
@@ -150,21 +152,28 @@ final class ReferencedFileDistribution {
   /** Warns if a requested copy would overwrite what somebody has done to the file last. */
   private void warnOfLostVersions(SuppliedFile file, Map<RolloutParticipant, SuppliedFile> held) {
     String name = file.text().name();
-    Map<RolloutParticipant, String> lost = new LinkedHashMap<>();
-    held.forEach((director, own) -> lost.put(director, own.text().checksum()));
-    lost.values().removeIf(file.text().checksum()::equals);
-    lost.forEach((director, checksum) -> {
-      Optional<LastRollout.Copy> last =
+    String offered = file.text().checksum();
+    boolean differ =
+        held.values().stream().map(own -> own.text().checksum()).distinct().count() > 1;
+    held.forEach((director, own) -> {
+      String checksum = own.text().checksum();
+      // After the last rollout or its rollback, the director has one of these two versions.
+      List<String> recorded =
           Stream.ofNullable(director.state().last())
               .flatMap(record -> record.copies().stream())
-              .filter(copy -> copy.name().equals(name) && !checksum.equals(copy.before()))
-              .findFirst();
-      String prefix = "warning: " + director.name() + ": --copy " + name;
-      if (last.map(copy -> !checksum.equals(copy.after()))
-          .orElse(Set.copyOf(lost.values()).size() > 1)) {
-        notes.accept(prefix + " replaces a version of that director's own; a rollback restores it");
-      } else if (last.filter(copy -> file.text().checksum().equals(copy.before())).isPresent()) {
-        notes.accept(prefix + " undoes the last change of that file");
+              .filter(copy -> copy.name().equals(name))
+              .flatMap(copy -> Stream.of(copy.after(), String.valueOf(copy.before())))
+              .toList();
+      boolean ownVersion = recorded.isEmpty() ? differ : !recorded.contains(checksum);
+      if (!checksum.equals(offered) && (ownVersion || recorded.contains(offered))) {
+        notes.accept(
+            "warning: %s: --copy %s %s"
+                .formatted(
+                    director.name(),
+                    name,
+                    ownVersion
+                        ? "replaces a version of that director's own; a rollback restores it"
+                        : "undoes the last change of that file"));
       }
     });
   }
@@ -198,18 +207,22 @@ final class ReferencedFileDistribution {
     return !text.contains("PRIVATE KEY-----") && !text.startsWith("\177ELF");
   }
 
-  private Optional<SuppliedFile> readBesideMainFile(String name) {
+  private Optional<SuppliedFile> readBesideMainFile(String name, boolean requested) {
     Path main = goal.origin().file();
+    if (main == null) {
+      return Optional.empty();
+    }
+    String path = main.toAbsolutePath().resolveSibling(name).normalize().toString();
     // The installed file is the local director's version, which its agent reads.
-    return main == null
-            || all.stream()
-                .anyMatch(p ->
-                    p.name().equals(goal.origin().local())
-                        && p.path(name)
-                            .equals(
-                                main.toAbsolutePath().resolveSibling(name).normalize().toString()))
-        ? Optional.empty()
-        : SuppliedFiles.readOperators(main, name);
+    if (all.stream()
+        .anyMatch(p -> p.name().equals(goal.origin().local()) && p.path(name).equals(path))) {
+      return Optional.empty();
+    }
+    Optional<SuppliedFile> file = SuppliedFiles.readOperators(main, name);
+    if (requested && file.isEmpty() && Files.exists(Path.of(path))) {
+      blockers.refuseIfAny(List.of(path + " is unreadable, larger than 16 MB, or another user's"));
+    }
+    return file;
   }
 
   private Optional<SuppliedFile> fetch(RolloutParticipant director, String name) {
@@ -235,16 +248,5 @@ final class ReferencedFileDistribution {
   private static boolean acceptsFiles(RolloutParticipant director) {
     Inspection inspection = director.preview().inspection();
     return inspection != null && inspection.references() != null;
-  }
-
-  private static List<Inspection.Reference> references(RolloutParticipant director) {
-    return Optional.ofNullable(director.preview().inspection())
-        .map(Inspection::references)
-        .orElse(List.of());
-  }
-
-  private static Optional<Inspection.Reference> reference(
-      RolloutParticipant director, String name) {
-    return references(director).stream().filter(file -> file.name().equals(name)).findFirst();
   }
 }

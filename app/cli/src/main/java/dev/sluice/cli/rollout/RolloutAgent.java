@@ -96,7 +96,7 @@ final class RolloutAgent {
       case Step.Plain.READ_HISTORY -> new StoredRevision.History(host.history());
       case Step.ReadReferenced(String name) -> host.readReferenced(name);
       case Step.Supply(List<SuppliedFile> files) ->
-          copies.supply(files, inspection(), this::offerAgain);
+          copies.supply(files, requireEarlierStep(change).preview, this::offerAgain);
       case Step.Plain.RESTORE_COPIES -> restoreCopies();
       case Step.Revise(var rollout) -> runStep(() -> host.revise(rollout));
       case Step.WriteKey(FileText key) -> runStep(() -> writeKey(key));
@@ -138,7 +138,10 @@ final class RolloutAgent {
   private Step.Restored restoreCopies() {
     Step.State before = requireEarlierStep(state);
     List<String> notes =
-        copies.restore(requireEarlierStep(before.last()).copies(), inspection(), before.running());
+        copies.restore(
+            requireEarlierStep(before.last()).copies(),
+            requireEarlierStep(change).preview,
+            before.running());
     return new Step.Restored(offerAgain(), notes);
   }
 
@@ -175,6 +178,9 @@ final class RolloutAgent {
   private Step.Offered offer(Step.Offer offer) {
     Step.State before = requireEarlierStep(state);
     ChangePreview preview = host.offer(offer, copies.replacedNames());
+    if (ownsTrials && change == null) {
+      preview.references().forEach(file -> host.recoverReferenced(file.name()));
+    }
     var files = new RolloutFileComparison(host, before, offer.files(), preview.strays());
     change = new Change(offer, preview, files);
     files.outdated().forEach(file -> host.requireWritable(file.name()));

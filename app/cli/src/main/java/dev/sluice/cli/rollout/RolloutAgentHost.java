@@ -95,6 +95,9 @@ interface RolloutAgentHost {
    */
   void settleReferenced(String name, boolean keepPrevious);
 
+  /** Undoes a {@link #writeReferenced} whose agent has died before the end of its trial. */
+  void recoverReferenced(String name);
+
   /** Returns the version that {@link #settleReferenced} has kept. */
   Optional<SuppliedFile> readPrevious(String name);
 

@@ -51,7 +51,7 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
     Declare.flag(
         spec,
         "--sudo",
-        "with --all: run sluice on the directors with 'sudo -n'; not needed if this command runs under sudo");
+        "with --all: run sluice on the directors with 'sudo -n'; under sudo, it is needed only with --ssh");
     Declare.values(
         spec,
         "--skip",

@@ -29,7 +29,6 @@ import java.util.stream.Stream;
  * of the new files.
  */
 final class RolloutInspectionCheck {
-  private static final int MAX_LINES_SHOWN = 10;
 
   private final RolloutGoal goal;
   private final DirectorSiteMap sites;
@@ -87,7 +86,7 @@ final class RolloutInspectionCheck {
         groups.stream()
             .flatMap(site -> differences(site, responses, Step.Inspected::fingerprints))
             .map(text -> "warning: " + text + ", and is not copied");
-    limited(Stream.concat(warnings, stillMissing()).toList()).forEach(notes);
+    RolloutTrialRunner.truncate(Stream.concat(warnings, stillMissing()).toList()).forEach(notes);
     if (!olderDirectors.isEmpty()) {
       notes.accept(
           String.join(", ", olderDirectors)
@@ -118,6 +117,12 @@ final class RolloutInspectionCheck {
           own.stream().filter(use -> !otherUses.contains(use)).forEach(all::add);
         }
       }
+    }
+    if (goal instanceof RolloutGoal.Rollback) {
+      // A probe of NAT also fails if a server has stopped, which must not block the way back.
+      Objects.requireNonNull(inspections.get(director)).vips().stream()
+          .filter(Inspection.VipUse::translates)
+          .forEach(use -> all.add(HealthBaseline.vipUseKey(use)));
     }
     return List.copyOf(all);
   }
@@ -154,7 +159,7 @@ final class RolloutInspectionCheck {
                 directorsOf
                     .computeIfAbsent(fault.text(), _ -> new LinkedHashSet<>())
                     .add(director.name())));
-    return limited(
+    return RolloutTrialRunner.truncate(
         directorsOf.entrySet().stream()
             .map(e -> String.join(", ", e.getValue()) + ": " + e.getKey())
             .toList());
@@ -202,14 +207,5 @@ final class RolloutInspectionCheck {
                 + file.getValue().values().stream()
                     .map(names -> String.join(", ", names))
                     .collect(Collectors.joining(" and ")));
-  }
-
-  private static List<String> limited(List<String> lines) {
-    return lines.size() <= MAX_LINES_SHOWN
-        ? lines
-        : Stream.concat(
-                lines.stream().limit(MAX_LINES_SHOWN),
-                Stream.of("and " + (lines.size() - MAX_LINES_SHOWN) + " more"))
-            .toList();
   }
 }

@@ -237,14 +237,17 @@ final class RolloutRevisionRules {
    * have missed the last rollout complete that rollout.
    */
   Step.Begin begin(long number, List<Member> members) {
+    List<RolloutParticipant> current =
+        all.stream()
+            .filter(p ->
+                Optional.ofNullable(p.state().last()).map(LastRollout::number).orElse(0L)
+                    == number - 1)
+            .toList();
     boolean onlyCopies =
         goal instanceof RolloutGoal.Apply apply
-            && all.stream()
+            && current.stream()
                 .allMatch(p -> runs(p, apply.files().namedFor(Path.of(p.path(FileText.MAIN)))))
-            && all.stream()
-                .filter(p -> !p.copiedPaths().isEmpty())
-                .map(p -> Optional.ofNullable(p.state().last()).map(LastRollout::number).orElse(0L))
-                .anyMatch(last -> last == number - 1);
+            && current.stream().anyMatch(p -> !p.copiedPaths().isEmpty());
     return new Step.Begin(number, members, onlyCopies);
   }
 

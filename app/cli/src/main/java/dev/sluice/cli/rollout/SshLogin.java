@@ -45,7 +45,10 @@ record SshLogin(@Nullable String ssh, boolean sudo, Map<String, String> environm
     String command = withTimeLimits(ssh == null ? "ssh -T" : ssh);
     if (RUNS_SSH.matcher(command).find()) {
       List<List<String>> quiet = attempts(command + " -o BatchMode=yes", member);
-      return new SshAgentSession(quiet, attempts(command, member).getLast());
+      // Only one login may prompt. It is root's if root has used ssh before.
+      boolean asRoot = Files.exists(Path.of(System.getProperty("user.home"), ".ssh/known_hosts"));
+      List<List<String>> prompting = attempts(command, member);
+      return new SshAgentSession(quiet, asRoot ? prompting.getFirst() : prompting.getLast());
     }
     // A wrapper script has no batch mode, and may prompt whenever there is a terminal.
     List<String> script = attempts(command, member).getFirst();

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -67,9 +68,9 @@ final class SuppliedFiles {
   static Optional<SuppliedFile> readOperators(Path main, String name) {
     Path folder = parentOf(main.toAbsolutePath());
     try {
-      List<Object> trusted = List.of(0, Files.getAttribute(main, "unix:uid"));
+      List<String> trusted = List.of("0", uid(main), System.getenv().getOrDefault("SUDO_UID", "0"));
       for (Path path = folder.resolve(name); !path.equals(folder); path = parentOf(path)) {
-        if (!trusted.contains(Files.getAttribute(path, "unix:uid", LinkOption.NOFOLLOW_LINKS))) {
+        if (!trusted.contains(uid(path, LinkOption.NOFOLLOW_LINKS))) {
           return Optional.empty();
         }
       }
@@ -79,6 +80,10 @@ final class SuppliedFiles {
     } catch (IOException _) {
       return Optional.empty();
     }
+  }
+
+  private static String uid(Path path, LinkOption... options) throws IOException {
+    return Files.getAttribute(path, "unix:uid", options).toString();
   }
 
   /**
@@ -91,7 +96,6 @@ final class SuppliedFiles {
       Path target = path.toRealPath();
       // A second link protects the old contents exactly as they were, and needs no disk space.
       Path old = hidden(path, REPLACED);
-      boolean _ = Files.deleteIfExists(old);
       Path _ = Files.createLink(old, target);
       try {
         replace(target, file, daemon);
@@ -120,6 +124,20 @@ final class SuppliedFiles {
         boolean _ = AtomicFile.deleteSynced(made);
       }
     };
+  }
+
+  /** Takes back the write of an agent that has died in its trial, unless somebody has since. */
+  static void recover(Path path) throws IOException {
+    Path old = hidden(path, REPLACED);
+    // The old version's ctime is the moment at which it lost its first name.
+    if (Files.exists(old)
+        && Files.exists(path)
+        && Files.getLastModifiedTime(path)
+                .compareTo((FileTime) Files.getAttribute(old, "unix:ctime"))
+            <= 0) {
+      AtomicFile.renameSynced(old, path.toRealPath());
+    }
+    boolean _ = Files.exists(old) && Files.deleteIfExists(old);
   }
 
   /** Keeps the version that {@link #write} has replaced, or else deletes all earlier versions. */

@@ -10,6 +10,7 @@ import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.config.diff.ConfigurationChanges;
+import dev.sluice.daemon.reload.ReplacedFiles;
 import dev.sluice.linux.Addresses;
 import java.time.Duration;
 import java.time.Instant;
@@ -141,6 +142,11 @@ final class TrialHealthGate {
         && !awaitsKubernetesRemoval(problem);
   }
 
+  /** Until the daemon has noticed a replaced certificate, its checks use the old one. */
+  private Instant resultsSince() {
+    return effectSeconds() == 0 ? begun : begun.plus(ReplacedFiles.NOTICE_TIME);
+  }
+
   /** Returns the time that replaced scripts and certificates need, or 0 if there are none. */
   private int effectSeconds() {
     return change.inspection() == null ? 0 : change.inspection().effectSeconds();
@@ -177,7 +183,7 @@ final class TrialHealthGate {
         }
       }
     }
-    var newChecks = new NewCheckComparison(change, before, begun);
+    var newChecks = new NewCheckComparison(change, before, resultsSince());
     List<Verdict> all = new ArrayList<>();
     for (ChangePreview.Server server : change.servers()) {
       List<RunningServer> found = index.get(new ServerKey(server.service(), server.endpoint()));
@@ -223,7 +229,8 @@ final class TrialHealthGate {
         continue;
       }
       // A result that was inherited from the old configuration does not count.
-      if (check.at() == null || (server.inherits() && !Instant.parse(check.at()).isAfter(begun))) {
+      if (check.at() == null
+          || (server.inherits() && !Instant.parse(check.at()).isAfter(resultsSince()))) {
         waitReason = "no result yet";
       } else if (!check.passed() && before.wasDown(service, real)) {
         return of(Verdict.Result.PASSED, name + " is not verified: it was down before the change");

@@ -36,7 +36,7 @@ final class VipAcceptanceGate {
    */
   private static final int MAX_ATTEMPTS = 3;
 
-  /** The VIPs to verify, each with the servers that must accept it. */
+  /** The ways whose probes have not begun. */
   private final List<VipUse> uses;
 
   private final HealthBaseline before;
@@ -48,7 +48,7 @@ final class VipAcceptanceGate {
 
   VipAcceptanceGate(
       List<VipUse> uses, HealthBaseline before, Function<List<VipProbe>, List<Result>> send) {
-    this.uses = uses;
+    this.uses = new ArrayList<>(uses);
     this.before = before;
     this.send = send;
   }
@@ -63,12 +63,13 @@ final class VipAcceptanceGate {
     Function<VipUse, List<Real>> reals =
         use ->
             Stream.ofNullable(services.get(use.pool())).flatMap(s -> s.reals().stream()).toList();
-    if (attempts++ == 0) {
-      usesIpvs = health.usesIpvs();
-      uses.stream()
-          .filter(use -> !isLeftToMaster(use, services.get(use.pool())))
-          .forEach(use -> begin(use, reals.apply(use)));
-    }
+    usesIpvs = health.usesIpvs();
+    // A new director may become master only during its trial.
+    List<VipUse> due =
+        uses.stream().filter(use -> !isLeftToMaster(use, services.get(use.pool()))).toList();
+    uses.removeAll(Set.copyOf(due));
+    due.forEach(use -> begin(use, reals.apply(use)));
+    attempts = due.isEmpty() ? attempts + 1 : 1;
     List<VipProbe> probes = List.copyOf(undecided.keySet());
     List<Result> results = probes.isEmpty() ? List.of() : send.apply(probes);
     Map<VipUse, List<Result>> existingServerResults = new HashMap<>();
@@ -92,14 +93,19 @@ final class VipAcceptanceGate {
     List<Verdict> all = new ArrayList<>(decided);
     undecided.forEach((probe, use) ->
         all.add(of(Verdict.Result.WAITING, probe.server() + " has not accepted " + use.service())));
+    uses.forEach(use ->
+        all.add(
+            of(
+                Verdict.Result.PASSED,
+                "NAT for "
+                    + use.service()
+                    + " is not verified here, because only its master can probe it")));
     return all;
   }
 
   /** Returns whether the probe is for a backup to skip, which is not the servers' gateway. */
   private static boolean isLeftToMaster(VipUse use, @Nullable Service service) {
-    return use.way() != null
-        && use.way().translates()
-        && (service == null || service.clientsStayAway());
+    return use.translates() && (service == null || service.clientsStayAway());
   }
 
   private void begin(VipUse use, List<Real> reals) {
@@ -148,11 +154,13 @@ final class VipAcceptanceGate {
   private Verdict evaluate(VipUse use, String server, Result result, List<Result> witnesses) {
     // If the existing servers ignore the probe too, it proves nothing. For example, their firewall
     // may admit only the clients.
-    if (result == Result.SILENT && Set.copyOf(witnesses).equals(Set.of(result))) {
-      return notVerified(use, server, "the service's other servers ignore the probe, too");
+    if ((result == Result.SILENT || (result == Result.REFUSED && use.translates()))
+        && Set.copyOf(witnesses).equals(Set.of(result))) {
+      return notVerified(
+          use, server, "the service's other servers ignore or refuse the probe, too");
     }
     if ((result != Result.ROUTED || use.way() != null) && before.runsElsewhere(use)) {
-      return notVerified(use, server, "it fails the probe, but other directors use it already");
+      return notVerified(use, server, "it fails the probe, but has been in use already");
     }
     String lacks = server + " does not accept " + use.service();
     if (use.way() != null && use.way().translates()) {
@@ -231,7 +239,7 @@ final class VipAcceptanceGate {
     }
     return of(
         Verdict.Result.FAILED,
-        "%s does not reply to the clients of %s through this director, as NAT requires; remedy: make the director its gateway to the clients, or use lb_kind FNAT"
+        "%s does not reply to the clients of %s through this director, as NAT requires; remedy: use lb_kind FNAT; or, unless the server is a director itself, make the director its gateway to the clients"
             .formatted(server, use.service()));
   }
 

@@ -125,6 +125,35 @@ class CopiedFilesTest extends RolloutRig {
   }
 
   @Test
+  void aCopyIsAChangeOfItsOwnAlthoughADirectorIsBehind() {
+    skipped = List.of("lb3");
+    apply(B);
+    skipped = List.of();
+    copy(B, Map.of(SCRIPT, "new"));
+    rollback();
+    assertAllHave(B);
+    assertThat(texts(SCRIPT)).containsOnly("old");
+  }
+
+  @Test
+  void anAddedKeyStaysWithItsRenewedCertificate() {
+    copy(C, Map.of("cert", "2" + PEM, "extra", "key" + PEM));
+    put(lb(1), "cert", "3" + PEM);
+    rollback();
+    assertThat(texts("extra")).containsExactly("key" + PEM, "none", "none");
+  }
+
+  @Test
+  void repeatingACopyAfterItsRollbackGetsAWarning() {
+    copy(B, Map.of(SCRIPT, "new"));
+    rollback();
+    assertThat(printed).noneMatch(line -> line.startsWith("warning"));
+    copy(B, Map.of(SCRIPT, "new"));
+    assertThat(printed)
+        .contains("warning: lb1: --copy check.sh undoes the last change of that file");
+  }
+
+  @Test
   void theNextChangeDropsTheOldVersions() {
     copy(B, Map.of(SCRIPT, "new"));
     apply(C);

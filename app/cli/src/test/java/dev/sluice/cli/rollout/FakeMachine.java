@@ -296,6 +296,9 @@ final class FakeMachine implements RolloutAgentHost {
   }
 
   @Override
+  public void recoverReferenced(String name) {}
+
+  @Override
   public Optional<SuppliedFile> readPrevious(String name) {
     return Optional.ofNullable(previous.get(name));
   }

@@ -9,6 +9,8 @@ import dev.sluice.api.rollout.SuppliedFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -116,6 +118,21 @@ class ReferencedFileDistributionTest extends RolloutRig {
     assertThat(path).hasContent("one");
     added.run();
     assertThat(folder).isEmptyDirectory();
+  }
+
+  @Test
+  void theWriteOfADeadAgentIsTakenBackUnlessSomebodyHasEditedTheFile() throws IOException {
+    Path path = Files.writeString(folder.resolve(NAME), "one");
+    SuppliedFiles.write(path, file("two"), Files.getOwner(folder));
+    SuppliedFiles.recover(path);
+    assertThat(path).hasContent("one");
+
+    SuppliedFiles.write(path, file("two"), Files.getOwner(folder));
+    Files.setLastModifiedTime(
+        Files.writeString(path, "by hand"), FileTime.from(Instant.now().plusSeconds(9)));
+    SuppliedFiles.recover(path);
+    assertThat(path).hasContent("by hand");
+    assertThat(folder.toFile().list()).containsExactly(NAME);
   }
 
   @Test

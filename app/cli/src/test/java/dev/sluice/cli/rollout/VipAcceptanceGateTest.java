@@ -60,6 +60,31 @@ class VipAcceptanceGateTest {
   }
 
   @Test
+  void aDirectorThatBecomesMasterDuringItsTrialProbesNatThen() {
+    var use =
+        new VipUse(
+            WEB,
+            WEB,
+            "192.0.2.10",
+            80,
+            List.of(NEW),
+            false,
+            List.of(),
+            null,
+            VipProbe.Way.FULL_NAT,
+            null);
+    var gate =
+        new VipAcceptanceGate(
+            List.of(use), new HealthBaseline(health, List.of()), _ -> List.of(Result.REFUSED));
+    assertThat(gate.poll(health)).map(Verdict::result).containsExactly(Verdict.Result.PASSED);
+    var services = List.of(TrialHealthGateTest.service(true, List.of()));
+    var master = new DirectorHealth(true, List.of(), services, List.of(), false, List.of(), false);
+    assertThat(List.of(gate.poll(master), gate.poll(master), gate.poll(master)))
+        .map(verdicts -> verdicts.getFirst().result())
+        .containsExactly(Verdict.Result.WAITING, Verdict.Result.WAITING, Verdict.Result.FAILED);
+  }
+
+  @Test
   void aDeadServerIsNoWitness() {
     health = TrialHealthGateTest.health("down", 1);
     assertThat(run(use(List.of(NEW), false, null), _ -> Result.SILENT))
@@ -125,7 +150,8 @@ class VipAcceptanceGateTest {
   @ParameterizedTest
   @CsvSource({
     "master, client, SILENT, NOT_SENT, FAILED",
-    "backup, client, SILENT, NOT_SENT, ",
+    "backup, client, SILENT, NOT_SENT, PASSED",
+    "master, none, REFUSED, REFUSED, PASSED",
     "ipvs, client, SILENT, ACCEPTED, PASSED",
     "ipvs, client, REFUSED, ACCEPTED, FAILED",
     "master, none, SILENT, NOT_SENT, PASSED",
@@ -156,9 +182,7 @@ class VipAcceptanceGateTest {
     var use =
         new VipUse(WEB, WEB, "192.0.2.10", 80, List.of(NEW), false, List.of(OLD), null, way, way);
     List<Verdict> verdicts = run(use, server -> server.equals(NEW) ? added : old);
-    assertThat(verdicts)
-        .map(Verdict::result)
-        .isEqualTo(expected == null ? List.of() : List.of(expected));
+    assertThat(verdicts).map(Verdict::result).containsExactly(expected);
     assertThat(verdicts)
         .filteredOn(verdict -> verdict.result() == Verdict.Result.PASSED)
         .allMatch(verdict -> verdict.reasons().getFirst().contains("not verified"));

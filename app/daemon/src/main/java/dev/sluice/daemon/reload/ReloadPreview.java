@@ -72,11 +72,7 @@ final class ReloadPreview {
     }
     ConfigSnapshot running = target.running();
     String name = candidate == null ? file.toString() : candidate.name();
-    ConfigFile candidateFile =
-        candidate == null
-            ? source.successor(file, name, file)
-            : openCandidate(source, candidate, file);
-    LoadResult loaded = target.withPlaneDiagnostics(DaemonNamespace.load(options, candidateFile));
+    LoadResult loaded = read(source, candidate, file);
     List<String> changes =
         ConfigurationChanges.allBetween(running.loaded().configuration(), loaded.configuration());
     KeyFileSnapshot keyFiles = KeyFileSnapshot.of(loaded.configuration());
@@ -103,11 +99,7 @@ final class ReloadPreview {
     }
     ConfigSnapshot running = target.running();
     String name = candidate == null ? file.toString() : candidate.name();
-    ConfigFile candidateFile =
-        candidate == null
-            ? source.successor(file, name, file)
-            : openCandidate(source, candidate, file);
-    LoadResult next = target.withPlaneDiagnostics(DaemonNamespace.load(options, candidateFile));
+    LoadResult next = read(source, candidate, file);
     KeyFileSnapshot keyFiles = KeyFileSnapshot.of(next.configuration());
     Diagnosis refusal =
         validateWithPeers(next, keyFiles, running, force, daemonConflict, candidate);
@@ -133,8 +125,16 @@ final class ReloadPreview {
         target.describeOverrides(next));
   }
 
-  /** Returns a reader for a candidate, which is parsed as if it were installed at {@code file}. */
-  ConfigFile openCandidate(ConfigFile source, Candidate candidate, Path file) {
+  /** Parses a candidate as if it were installed at {@code file}, or else that file itself. */
+  LoadResult read(ConfigFile source, @Nullable Candidate candidate, Path file) {
+    ConfigFile reader =
+        candidate == null
+            ? source.successor(file, file.toString(), file)
+            : open(source, candidate, file);
+    return target.withPlaneDiagnostics(DaemonNamespace.load(options, reader));
+  }
+
+  private ConfigFile open(ConfigFile source, Candidate candidate, Path file) {
     // A candidate is only a name within the runtime directory, because a client must not be able to
     // make the daemon read an arbitrary file on this host.
     Path content = candidate.file(options.runtimeDir());

@@ -60,26 +60,6 @@ public sealed interface ReloadResult {
   /** Converts this result into the API response. */
   default ReloadAnswer toResponse() {
     return switch (this) {
-      case NoTrial r ->
-          new ReloadAnswer(
-              ReloadOutcome.NO_TRIAL,
-              "",
-              r.generation,
-              0,
-              0,
-              List.of(),
-              "no configuration is on trial",
-              List.of());
-      case NoFile r ->
-          new ReloadAnswer(
-              ReloadOutcome.REFUSED,
-              "",
-              r.generation,
-              0,
-              0,
-              List.of(),
-              "the daemon was started without a file",
-              List.of());
       case Applied r ->
           new ReloadAnswer(
               ReloadOutcome.IN_FORCE,
@@ -90,19 +70,17 @@ public sealed interface ReloadResult {
               r.changes,
               null,
               r.faults);
-      case Refused r ->
-          new ReloadAnswer(
-              ReloadOutcome.REFUSED,
-              r.file,
-              r.generation,
-              0,
-              0,
-              List.of(),
-              r.reason.sentence(),
-              List.of());
-      case PartlyApplied r ->
-          new ReloadAnswer(
-              ReloadOutcome.HALFWAY, r.file, r.generation, 0, 0, List.of(), r.reason, List.of());
+      case NoTrial r ->
+          failure(ReloadOutcome.NO_TRIAL, "", r.generation, "no configuration is on trial");
+      case NoFile r ->
+          failure(ReloadOutcome.REFUSED, "", r.generation, "the daemon was started without a file");
+      case Refused r -> failure(ReloadOutcome.REFUSED, r.file, r.generation, r.reason.sentence());
+      case PartlyApplied r -> failure(ReloadOutcome.HALFWAY, r.file, r.generation, r.reason);
     };
+  }
+
+  private static ReloadAnswer failure(
+      ReloadOutcome outcome, String file, long generation, String reason) {
+    return new ReloadAnswer(outcome, file, generation, 0, 0, List.of(), reason, List.of());
   }
 }

@@ -295,13 +295,9 @@ public final class Reloader {
     ReloadResult result =
         runGuarded(
             name,
-            () -> {
-              LoadResult loaded =
-                  target.withPlaneDiagnostics(
-                      DaemonNamespace.load(
-                          options, preview.openCandidate(source, candidate, file)));
-              return validateAndActivate(name, loaded, force, daemonConflict, candidate);
-            });
+            () ->
+                validateAndActivate(
+                    name, preview.read(source, candidate, file), force, daemonConflict, candidate));
     if (result instanceof ReloadResult.Applied applied) {
       trial = new ConfigTrial(candidate, before, now().plus(duration), applied.generation());
     } else if (result instanceof ReloadResult.PartlyApplied partial) {

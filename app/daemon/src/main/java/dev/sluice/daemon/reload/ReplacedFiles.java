@@ -29,7 +29,7 @@ public record ReplacedFiles(Set<Path> paths) {
   public static final String LIST = "/.replaced";
 
   /** The time in which the daemon notices that a list or a certificate has changed. */
-  private static final Duration NOTICE_TIME = Duration.ofSeconds(3);
+  public static final Duration NOTICE_TIME = Duration.ofSeconds(3);
 
   static ReplacedFiles of(Candidate candidate, RuntimeDir runtime) {
     try (Stream<String> lines = Files.lines(Path.of(candidate.includes(runtime) + LIST))) {

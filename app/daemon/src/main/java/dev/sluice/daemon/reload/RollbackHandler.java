@@ -6,11 +6,11 @@ import dev.sluice.api.config.ReloadOutcome;
 import dev.sluice.api.request.DaemonApi;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.rollout.Readers;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.FileError;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,15 +63,9 @@ public record RollbackHandler(DaemonApi daemon, RuntimeDir runtime, @Nullable Pa
   }
 
   private ReloadAnswer refused(ReloadAnswer lastResponse, String reason) {
-    return new ReloadAnswer(
-        ReloadOutcome.REFUSED,
-        String.valueOf(file),
-        lastResponse.generation(),
-        0,
-        0,
-        List.of(),
-        reason,
-        List.of());
+    return new ReloadResult.Refused(
+            String.valueOf(file), lastResponse.generation(), Diagnosis.of(reason))
+        .toResponse();
   }
 
   private ReloadAnswer send(Request request) {

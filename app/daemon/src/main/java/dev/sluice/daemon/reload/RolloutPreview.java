@@ -127,9 +127,7 @@ public final class RolloutPreview {
       return Answer.of(NO_FILE);
     }
     Reloader.ConfigSnapshot running = target.running();
-    LoadResult loaded =
-        target.withPlaneDiagnostics(
-            DaemonNamespace.load(options, preview.openCandidate(source, candidate, file)));
+    LoadResult loaded = preview.read(source, candidate, file);
     Configuration before = running.loaded().configuration();
     Configuration next = loaded.configuration();
     List<String> changes = ConfigurationChanges.allBetween(before, next);

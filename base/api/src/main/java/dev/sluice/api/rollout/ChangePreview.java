@@ -5,6 +5,7 @@ import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.loss.ServiceImpact;
 import io.avaje.jsonb.Json;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,6 +62,18 @@ public record ChangePreview(
     return code == null
         ? refused != null && refused.contains(ReloadAnswer.forceCommand("apply"))
         : code == Failure.Code.FORCE_REQUIRED;
+  }
+
+  /** Returns the named files below the configuration's folder. An older version lists none. */
+  public List<Inspection.Reference> references() {
+    return inspection == null || inspection.references() == null
+        ? List.of()
+        : inspection.references();
+  }
+
+  /** Returns one of the {@link #references}. */
+  public Optional<Inspection.Reference> reference(String name) {
+    return references().stream().filter(file -> file.name().equals(name)).findFirst();
   }
 
   /**

@@ -90,5 +90,10 @@ public record Inspection(
       List<String> witnesses,
       @Nullable String obstacle,
       VipProbe.@Nullable Way way,
-      VipProbe.@Nullable Way witnessWay) {}
+      VipProbe.@Nullable Way witnessWay) {
+    /** Returns whether the way is NAT or full NAT. */
+    public boolean translates() {
+      return way != null && way.translates();
+    }
+  }
 }

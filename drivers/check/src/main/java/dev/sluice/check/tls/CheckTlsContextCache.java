@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -53,8 +54,14 @@ public final class CheckTlsContextCache implements AutoCloseable {
 
   private final Map<CacheKey, Loaded> contexts = new ConcurrentHashMap<>();
 
-  /** The contexts that have not been used since the last reload. Their files are not followed. */
-  private final Map<CacheKey, Loaded> before = new HashMap<>();
+  /** The contexts that have not been used since the last reload. */
+  private final Map<CacheKey, Loaded> before = new ConcurrentHashMap<>();
+
+  /**
+   * How many more polls follow the files of {@link #before}. A reload may come with new files,
+   * which a rare check must find loaded. Later, the files may be gone with their checks.
+   */
+  private final AtomicInteger pollsAfterReload = new AtomicInteger();
 
   private @Nullable Thread poller;
   private volatile boolean closed;
@@ -107,10 +114,13 @@ public final class CheckTlsContextCache implements AutoCloseable {
     return loaded.context;
   }
 
-  /** Stops following files until their next use, when those that were unusable are read again. */
+  /**
+   * Soon stops following files until their next use, when those that were unusable are read again.
+   */
   public void invalidate() {
     before.putAll(contexts);
     contexts.clear();
+    pollsAfterReload.set(RETRY_POLLS);
   }
 
   @Override
@@ -131,15 +141,23 @@ public final class CheckTlsContextCache implements AutoCloseable {
     for (long polls = 1; !closed; polls++) {
       boolean retries = polls % RETRY_POLLS == 0;
       LockSupport.parkNanos(POLL_INTERVAL_NANOS);
-      previous.keySet().retainAll(contexts.keySet());
-      contexts.forEach((key, loaded) -> {
-        PemFileVersions files = key.files();
-        if (files.equals(previous.put(key, files))
-            && (!files.equals(loaded.files) || (retries && !loaded.fault.isEmpty()))) {
-          contexts.replace(key, loaded, load(key, loaded));
-        }
-      });
+      previous.keySet().removeIf(key -> !contexts.containsKey(key) && !before.containsKey(key));
+      follow(contexts, previous, retries);
+      if (pollsAfterReload.getAndUpdate(left -> Math.max(0, left - 1)) > 0) {
+        follow(before, previous, false);
+      }
     }
+  }
+
+  private static void follow(
+      Map<CacheKey, Loaded> cache, Map<CacheKey, PemFileVersions> previous, boolean retries) {
+    cache.forEach((key, loaded) -> {
+      PemFileVersions files = key.files();
+      if (files.equals(previous.put(key, files))
+          && (!files.equals(loaded.files) || (retries && !loaded.fault.isEmpty()))) {
+        cache.replace(key, loaded, load(key, loaded));
+      }
+    });
   }
 
   /** Reads the files. If one of them is unusable, a complete earlier context stays in use. */

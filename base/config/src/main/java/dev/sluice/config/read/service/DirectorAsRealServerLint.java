@@ -42,7 +42,7 @@ final class DirectorAsRealServerLint {
               + withNat.get()
               + " is one of its real servers",
           "as backup, a director answers clients directly instead of through the master, so its"
-              + " connections fail unless you add routes for that",
+              + " connections fail",
           REMEDY);
       return;
     }

@@ -189,6 +189,7 @@ final class GrowingPlane implements DataPlane {
     table = desired;
     ApplyResult result = plane.apply(desired);
     if (!plane.isOutgrown()) {
+      wasLeftOut = false;
       return result;
     }
     boolean growing = growTo(sizeForTable());
@@ -282,6 +283,7 @@ final class GrowingPlane implements DataPlane {
       return;
     }
     loading = true;
+    rejection = wasLeftOut ? rejection : null;
     PlaneSizing wanted = sizing;
     try {
       inBackground(() -> {
