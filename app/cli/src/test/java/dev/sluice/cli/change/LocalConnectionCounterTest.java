@@ -6,7 +6,9 @@ import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.cli.change.LocalConnectionCounter.Endpoint;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -54,11 +56,17 @@ class LocalConnectionCounterTest {
 
   @Test
   void aTestConnectionShowsTheSocketsOfAServerWithoutClients() throws IOException {
-    LocalConnectionCounter.Endpoint service;
-    try (var server = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
-      service = new LocalConnectionCounter.Endpoint("127.0.0.1", server.getLocalPort());
-      assertThat(LocalConnectionCounter.showsTestConnection(service)).isTrue();
+    var loopback = InetAddress.ofLiteral("127.0.0.1");
+    // A closed listener can live on for a moment in a process that another test is starting.
+    try (var server = new ServerSocket(0, 1, loopback);
+        var notListening = new Socket()) {
+      notListening.bind(new InetSocketAddress(loopback, 0));
+      assertThat(showsTestConnection(server.getLocalPort())).isTrue();
+      assertThat(showsTestConnection(notListening.getLocalPort())).isFalse();
     }
-    assertThat(LocalConnectionCounter.showsTestConnection(service)).isFalse();
+  }
+
+  private static boolean showsTestConnection(int port) {
+    return LocalConnectionCounter.showsTestConnection(new Endpoint("127.0.0.1", port));
   }
 }

@@ -65,11 +65,11 @@ public record ReplacedFiles(Set<Path> paths) {
         next.trackers().scripts().stream()
             .filter(tracker -> includeAny(ReferencedFileCollector.collect(tracker.script())))
             .map(t -> t.interval().multipliedBy(t.fall()).plus(t.timeout()));
-    Duration longest =
+    Duration max =
         Stream.concat(trackers, Stream.of(paths.isEmpty() ? Duration.ZERO : NOTICE_TIME))
             .max(Comparator.naturalOrder())
             .orElseThrow();
-    return Math.clamp(longest.plusMillis(999).toSeconds(), 0, ChangedServers.MAX_SECONDS);
+    return Math.clamp(max.plusMillis(999).toSeconds(), 0, ChangedServers.MAX_SECONDS);
   }
 
   /**
