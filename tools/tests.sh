@@ -74,7 +74,8 @@ show_tests() {
 maven_tests() {
   local modules
   read -ra modules <<<"$1"
-  SLUICE_BUILD=whole mvn -B -ntp package -Dunchecked --fail-at-end -Dmaven.test.failure.ignore=true \
+  # The commands under test word their advice differently for a user of sudo.
+  SUDO_UID=0 SLUICE_BUILD=whole mvn -B -ntp package -Dunchecked --fail-at-end -Dmaven.test.failure.ignore=true \
     "-Dsluice.reports=$reports" "${@:2}" 2>&1 7<&- | tee -a "$test_log" ${resumable:+"$unfinished/log"} |
     show_tests "${modules[@]}"
   return "${PIPESTATUS[0]}"

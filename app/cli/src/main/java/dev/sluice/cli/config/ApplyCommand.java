@@ -136,7 +136,8 @@ public final class ApplyCommand implements Subcommand {
             ReloadCommand.successMessage(answer, output == OutputFormat.WIDE)
                 + "\non trial until "
                 + end
-                + ", then the previous configuration returns; to keep it: sluice apply "
+                + ", then the previous configuration returns; "
+                + context.terminal().advice("to keep it: sluice apply ")
                 + file
                 + (line.hasMatchedOption("--allow-undo") ? " --allow-undo" : ""));
     return ExitCode.OK;

@@ -108,13 +108,11 @@ public final class ReloadCommand implements Subcommand {
     }
     context.terminal().out().println(successMessage(answer, output == OutputFormat.WIDE));
     if (!answer.changes().isEmpty() && hasOtherDirectors(context)) {
+      String advice = "for the others: sluice apply " + answer.configFile() + " --all";
       context
           .terminal()
           .err()
-          .println(
-              "only this director was changed; for the others: sluice apply "
-                  + answer.configFile()
-                  + " --all");
+          .println("only this director was changed; " + context.terminal().advice(advice));
     }
     return ExitCode.OK;
   }

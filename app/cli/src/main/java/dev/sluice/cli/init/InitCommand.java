@@ -5,6 +5,7 @@ import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.Subcommand;
+import dev.sluice.cli.command.SudoUser;
 import dev.sluice.cli.doctor.DoctorCommand;
 import dev.sluice.cli.help.SubcommandRunner;
 import dev.sluice.cli.rollout.WorkingCopy;
@@ -127,6 +128,9 @@ public final class InitCommand implements Subcommand {
     PrintStream out = context.terminal().out();
     out.println(ensureKey(cluster.key()));
     out.println(write(file, cluster.configuration(ipvs).getBytes(StandardCharsets.UTF_8), exists));
+    if (!exists) {
+      SudoUser.uid(context.terminal().environment()).ifPresent(uid -> giveToFolderOwner(file, uid));
+    }
     if (onDirector) {
       warnOfOtherNetworks(cluster, out);
       out.println("\nsluice doctor -f " + file);
@@ -197,6 +201,17 @@ public final class InitCommand implements Subcommand {
     } catch (IOException e) {
       throw CommandException.failed(
           "cannot create " + key + ": " + FileError.reason(e) + "; run this as root");
+    }
+  }
+
+  /** Lets the user of sudo read and edit a new file in a folder of that user's own. */
+  private static void giveToFolderOwner(Path file, int uid) {
+    try {
+      if (Files.getAttribute(file.toAbsolutePath().resolveSibling(""), "unix:uid").equals(uid)) {
+        Path _ = Files.setAttribute(file, "unix:uid", uid, LinkOption.NOFOLLOW_LINKS);
+      }
+    } catch (IOException _) {
+      // The file stays root's, and the printed commands still work.
     }
   }
 

@@ -7,6 +7,7 @@ import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.SuppliedFile;
 import dev.sluice.cli.command.CommandException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -111,7 +112,8 @@ final class CopiedFiles {
       Optional<SuppliedFile> previous =
           host.readPrevious(copy.name()).filter(old -> old.text().checksum().equals(copy.before()));
       if (hasChanged(copy, file)) {
-        notes.add(stays(path, "it has changed since"));
+        String hint = "; the old contents are in ." + Path.of(path).getFileName() + ".previous";
+        notes.add(stays(path, "it has changed since" + (previous.isEmpty() ? "" : hint)));
       } else if (renewed && isPem(file)) {
         notes.add(stays(path, "it may belong to a certificate or key that has changed since"));
       } else if (copy.before() == null) {

@@ -1,6 +1,7 @@
 package dev.sluice.cli.rollout;
 
 import dev.sluice.api.rollout.Inspection;
+import dev.sluice.api.rollout.LastRollout;
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.api.rollout.SuppliedFile;
@@ -70,7 +71,7 @@ final class ReferencedFileDistribution {
                   List.of(
                       "--copy "
                           + request
-                          + ": the configuration names no such file below its folder")));
+                          + ": the configuration names no such file below its folder; includes and the sync key need no --copy")));
     }
     if (!requests.isEmpty()) {
       all.stream()
@@ -102,7 +103,9 @@ final class ReferencedFileDistribution {
     List<RolloutParticipant> lacking =
         users.stream().filter(p -> !p.preview().reference(name).orElseThrow().present()).toList();
     if (!requested
-        && !users.stream().allMatch(p -> p.preview().reference(name).orElseThrow().automatic())) {
+        && (completeLastChange(name, users)
+            || !users.stream()
+                .allMatch(p -> p.preview().reference(name).orElseThrow().automatic()))) {
       return;
     }
     Optional<SuppliedFile> operators = readBesideMainFile(name, requested);
@@ -145,8 +148,48 @@ final class ReferencedFileDistribution {
         .ifPresent(file ->
             users.stream()
                 .filter(p -> lacking.contains(p) || (requested && !isInstalled(file, held.get(p))))
-                .forEach(
-                    p -> supplies.computeIfAbsent(p.member(), _ -> new ArrayList<>()).add(file)));
+                .forEach(p -> addSupply(p, file)));
+  }
+
+  private void addSupply(RolloutParticipant director, SuppliedFile file) {
+    supplies.computeIfAbsent(director.member(), _ -> new ArrayList<>()).add(file);
+  }
+
+  /**
+   * Gives a file that the last change has copied to the directors that missed that change, unless
+   * they have a version of their own. Returns whether any director gets it.
+   */
+  private boolean completeLastChange(String name, List<RolloutParticipant> users) {
+    long newest = all.stream().mapToLong(RolloutParticipant::lastNumber).max().orElse(0);
+    for (RolloutParticipant source : users) {
+      LastRollout last = source.state().last();
+      LastRollout.Copy copy =
+          last == null || last.number() != newest
+              ? null
+              : last.copies().stream().filter(c -> c.name().equals(name)).findAny().orElse(null);
+      if (last == null || copy == null) {
+        continue;
+      }
+      List<RolloutParticipant> behind =
+          users.stream()
+              .filter(p -> p.lastNumber() < newest && last.members().contains(p.member()))
+              .filter(p ->
+                  !p.preview().reference(name).orElseThrow().present()
+                      || fetchVersion(p, name, copy.before()).isPresent())
+              .toList();
+      Optional<SuppliedFile> file =
+          behind.isEmpty() ? Optional.empty() : fetchVersion(source, name, copy.after());
+      if (file.isPresent()) {
+        behind.forEach(p -> addSupply(p, file.get()));
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private Optional<SuppliedFile> fetchVersion(
+      RolloutParticipant director, String name, @Nullable String checksum) {
+    return fetch(director, name).filter(file -> file.text().checksum().equals(checksum));
   }
 
   /** Warns if a requested copy would overwrite what somebody has done to the file last. */

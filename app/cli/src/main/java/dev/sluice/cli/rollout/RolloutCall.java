@@ -254,7 +254,7 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
     RolloutAnswer outcome =
         InterruptionNotice.during(
             terminal, () -> complete.apply(rollout.interruptionMessage()), rollout::run);
-    String summary = complete.apply(summary(goal, outcome, rollout.stepBeforeRepeating()));
+    String summary = complete.apply(summary(goal, outcome, rollout));
     if (json) {
       terminal.out().println(ApiJson.toJson(outcome));
     } else if (outcome.result() == RolloutResult.DONE
@@ -329,11 +329,12 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
     }
   }
 
-  private String summary(RolloutGoal goal, RolloutAnswer outcome, String firstStep) {
+  private String summary(RolloutGoal goal, RolloutAnswer outcome, RolloutCoordinator rollout) {
     // The folder of an edit is deleted when the change is active.
     String name = line.commandSpec().name().endsWith("edit") ? "your edit" : goal.name();
     String active =
         name
+            + (rollout.copiesStay() ? ", except for the files in the warnings above," : "")
             + " is active on "
             + (outcome.active().isEmpty() ? "no director" : String.join(", ", outcome.active()));
     String left = String.join(", ", outcome.left());
@@ -345,9 +346,9 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
                   : "\nleft to do: "
                       + left
                       + "; "
-                      + firstStep
+                      + rollout.stepBeforeRepeating()
                       + "repeat '"
-                      + goal.command()
+                      + options().repeat(goal)
                       + "' when possible");
       case POSSIBLE ->
           "dry run: no reason was found to refuse "

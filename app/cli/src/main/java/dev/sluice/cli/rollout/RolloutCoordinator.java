@@ -69,6 +69,7 @@ final class RolloutCoordinator {
   private final Set<String> tried = new HashSet<>();
   private final Set<String> passedSites = new HashSet<>();
   private String keyAdvice = "";
+  private boolean copiesStay;
   private volatile String interruptionMessage = "interrupted; no director was changed";
 
   RolloutCoordinator(
@@ -101,6 +102,7 @@ final class RolloutCoordinator {
       all.addAll(keys.check(blockers));
       leftOutNames.addAll(checked.left());
       untouched.addAll(checked.untouched());
+      copiesStay = checked.copiesStay();
       all.forEach(director -> differences.add(RolloutChangeFormatter.of(director, goal)));
       RolloutChangeFormatter.print(differences, options.dryRun(), changeOutput);
       var rules = new RolloutSafetyRules(all, members, sites);
@@ -152,6 +154,11 @@ final class RolloutCoordinator {
    */
   String stepBeforeRepeating() {
     return keyAdvice;
+  }
+
+  /** Returns whether a rollback has warned of copied files that it does not restore. */
+  boolean copiesStay() {
+    return copiesStay;
   }
 
   /**
@@ -310,7 +317,7 @@ final class RolloutCoordinator {
    */
   private RolloutAnswer confirm(List<RolloutParticipant> order, Step.Begin begin) {
     interruptionMessage =
-        "interrupted while the file was being installed; repeat '" + goal.command() + "'";
+        "interrupted while the file was being installed; repeat '" + options.repeat(goal) + "'";
     List<String> failures = new ArrayList<>();
     var revise =
         new Step.Revise(new RolloutRevisionRules(goal, all).next(System.currentTimeMillis()));
@@ -347,7 +354,7 @@ final class RolloutCoordinator {
         leftOutNames.isEmpty()
             ? ""
             : "'"
-                + goal.command()
+                + options.repeat(goal)
                 + "' has changed this director, but not "
                 + String.join(", ", leftOutNames)
                 + summarizeChanges();
@@ -408,7 +415,7 @@ final class RolloutCoordinator {
             .filter(name -> !name.equals(director.name()))
             .collect(Collectors.joining(", "));
     return "'"
-        + goal.command()
+        + options.repeat(goal)
         + "' did not finish: "
         + (installed
             ? "this director has the change, and " + others + " may lack it"
@@ -422,7 +429,9 @@ final class RolloutCoordinator {
         .findFirst()
         .map(p ->
             p.preview().changes().isEmpty()
-                ? p.offered().replaced().stream().map(p::path).toList()
+                ? Stream.concat(
+                        p.offered().replaced().stream().map(p::path), p.copiedPaths().stream())
+                    .toList()
                 : p.preview().changes())
         .map(changes -> ": " + ReloadAnswer.summarize(changes))
         .orElse("");

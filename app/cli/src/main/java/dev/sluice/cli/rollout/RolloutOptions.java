@@ -47,6 +47,11 @@ record RolloutOptions(
     return new RolloutOptions(force, others, dryRun, allowedLosses, watch, allowUndo, copies);
   }
 
+  /** Returns the command line that repeats a rollout for all directors. */
+  String repeat(RolloutGoal goal) {
+    return goal.command() + String.join("", copies.stream().map(" --copy "::concat).toList());
+  }
+
   boolean skips(Member director) {
     return skipped.stream().anyMatch(word -> matches(word, director));
   }

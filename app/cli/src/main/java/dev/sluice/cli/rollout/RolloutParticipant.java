@@ -1,6 +1,7 @@
 package dev.sluice.cli.rollout;
 
 import dev.sluice.api.rollout.ChangePreview;
+import dev.sluice.api.rollout.LastRollout;
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.SideEffects;
 import dev.sluice.api.rollout.Step;
@@ -35,6 +36,11 @@ record RolloutParticipant(
 
   ChangePreview preview() {
     return offered.preview();
+  }
+
+  /** Returns the number of the last rollout that this director took part in, or 0. */
+  long lastNumber() {
+    return Optional.ofNullable(state.last()).map(LastRollout::number).orElse(0L);
   }
 
   boolean lacksKey() {

@@ -49,6 +49,7 @@ final class RolloutPreflight {
   private final List<RolloutParticipant> all = new ArrayList<>();
   private final List<String> leftOutNames = new ArrayList<>();
   private final List<Member> untouched = new ArrayList<>();
+  private boolean copiesStay;
 
   /**
    * The result of the preflight.
@@ -58,9 +59,14 @@ final class RolloutPreflight {
    * @param untouched the directors that a rollback leaves alone, because the change never reached
    *     them
    * @param number the sequence number of this rollout
+   * @param copiesStay whether a rollback has warned of copied files that it does not restore
    */
   record Result(
-      List<RolloutParticipant> all, List<String> left, List<Member> untouched, long number) {}
+      List<RolloutParticipant> all,
+      List<String> left,
+      List<Member> untouched,
+      long number,
+      boolean copiesStay) {}
 
   RolloutPreflight(
       RolloutGoal goal,
@@ -108,7 +114,8 @@ final class RolloutPreflight {
     directors.connectAll(possibleSecondMasters);
     mustBeStopped.forEach(this::requireStopped);
     possibleSecondMasters.forEach(member -> blockers.refuseIfAny(leftOut.secondMasters(member)));
-    return new Result(all, leftOutNames, untouched, RolloutGoal.lastRolloutNumber(states) + 1);
+    return new Result(
+        all, leftOutNames, untouched, RolloutGoal.lastRolloutNumber(states) + 1, copiesStay);
   }
 
   private void checkSkippedNames(List<Member> known, List<String> removedSites) {
@@ -235,6 +242,7 @@ final class RolloutPreflight {
     Step.Restored restored =
         directors.request(director.member(), Step.Plain.RESTORE_COPIES, Step.Restored.class);
     restored.notes().forEach(note -> notes.accept(director.name() + ": " + note));
+    copiesStay |= restored.notes().stream().anyMatch(note -> note.startsWith("warning: "));
     return new RolloutParticipant(director.member(), director.state(), restored.offered());
   }
 

@@ -238,11 +238,7 @@ final class RolloutRevisionRules {
    */
   Step.Begin begin(long number, List<Member> members) {
     List<RolloutParticipant> current =
-        all.stream()
-            .filter(p ->
-                Optional.ofNullable(p.state().last()).map(LastRollout::number).orElse(0L)
-                    == number - 1)
-            .toList();
+        all.stream().filter(p -> p.lastNumber() == number - 1).toList();
     boolean onlyCopies =
         goal instanceof RolloutGoal.Apply apply
             && current.stream()

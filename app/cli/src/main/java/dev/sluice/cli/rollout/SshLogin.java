@@ -1,6 +1,7 @@
 package dev.sluice.cli.rollout;
 
 import dev.sluice.api.rollout.Member;
+import dev.sluice.cli.command.SudoUser;
 import dev.sluice.linux.UnixAccounts;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -87,7 +88,7 @@ record SshLogin(@Nullable String ssh, boolean sudo, Map<String, String> environm
   }
 
   private boolean isUnderSudo() {
-    return environment.getOrDefault("SUDO_UID", "0").matches("[1-9]\\d*")
+    return SudoUser.uid(environment).isPresent()
         && environment.containsKey("SUDO_GID")
         && UnixAccounts.effectiveUid() == 0;
   }
@@ -128,7 +129,7 @@ record SshLogin(@Nullable String ssh, boolean sudo, Map<String, String> environm
         (ssh == null ? "" : " --ssh=\"" + ssh.replaceAll("[\"$`\\\\]", "\\\\$0") + "\"")
             + (sudo ? " --sudo" : "");
     return ADVISED_COMMAND
-        .matcher(text)
-        .replaceAll((isUnderSudo() ? "sudo $0" : "$0") + Matcher.quoteReplacement(options));
+        .matcher(SudoUser.adapt(text, environment))
+        .replaceAll("$0" + Matcher.quoteReplacement(options));
   }
 }

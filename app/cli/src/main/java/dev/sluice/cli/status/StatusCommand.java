@@ -5,7 +5,11 @@ import dev.sluice.api.status.StatusReport;
 import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
+import dev.sluice.cli.command.Terminal;
 import dev.sluice.cli.command.WatchLoop;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.OptionalInt;
@@ -42,15 +46,16 @@ public final class StatusCommand implements Subcommand {
 
   @Override
   public int run(ParseResult line, Context context) {
-    return WatchLoop.show(line, context, renderer(OutputFormat.of(line)));
+    return WatchLoop.show(line, context, renderer(OutputFormat.of(line), context.terminal()));
   }
 
   @Override
   public OptionalInt runWithoutArguments(Context context) {
-    return OptionalInt.of(WatchLoop.printOnce(context, renderer(OutputFormat.TABLE)));
+    return OptionalInt.of(
+        WatchLoop.printOnce(context, renderer(OutputFormat.TABLE, context.terminal())));
   }
 
-  private static WatchLoop.Renderer renderer(OutputFormat output) {
+  private static WatchLoop.Renderer renderer(OutputFormat output, Terminal terminal) {
     if (output == OutputFormat.JSON) {
       return (daemon, out) -> {
         daemon.copy(new Request.Status(), out);
@@ -58,11 +63,21 @@ public final class StatusCommand implements Subcommand {
       };
     }
     boolean wide = output == OutputFormat.WIDE;
+    WatchLoop.Renderer text =
+        (daemon, out) -> {
+          if (!DaemonClient.copyText(daemon, StatusReportFormatter.textRequest(wide), out)) {
+            var report = daemon.send(new Request.Status(), StatusReport.class);
+            new StatusReportFormatter(report, Instant.now(), wide).print(out);
+          }
+        };
+    if (!terminal.environment().containsKey("SUDO_UID")) {
+      return text;
+    }
+    // The daemon words the remedies, and does not know who reads them.
     return (daemon, out) -> {
-      if (!DaemonClient.copyText(daemon, StatusReportFormatter.textRequest(wide), out)) {
-        var report = daemon.send(new Request.Status(), StatusReport.class);
-        new StatusReportFormatter(report, Instant.now(), wide).print(out);
-      }
+      var buffer = new ByteArrayOutputStream();
+      text.draw(daemon, new PrintStream(buffer, true, StandardCharsets.UTF_8));
+      out.print(terminal.advice(buffer.toString(StandardCharsets.UTF_8)));
     };
   }
 }

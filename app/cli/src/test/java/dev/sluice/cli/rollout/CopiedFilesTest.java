@@ -125,6 +125,37 @@ class CopiedFilesTest extends RolloutRig {
   }
 
   @Test
+  void catchingUpWithoutTheOptionBringsTheMissedCopies() {
+    apply(B);
+    skipped = List.of("lb3");
+    copy(B, Map.of(SCRIPT, "new", "key", "secret"));
+    skipped = List.of();
+    apply(B);
+    assertThat(texts(SCRIPT)).containsOnly("new");
+    assertThat(texts("key")).containsOnly("secret");
+    rollback();
+    assertAllHave(B);
+    assertThat(texts(SCRIPT)).containsOnly("old");
+  }
+
+  @Test
+  void catchingUpKeepsADirectorsOwnVersionAndBringsNoUndoneCopy() {
+    put(lb(2), SCRIPT, "own");
+    skipped = List.of("lb2");
+    copy(B, Map.of(SCRIPT, "new"));
+    skipped = List.of();
+    apply(B);
+    assertThat(texts(SCRIPT)).containsExactly("new", "own", "new");
+
+    skipped = List.of("lb3");
+    copy(B, Map.of(SCRIPT, "bad"));
+    rollback();
+    skipped = List.of();
+    apply(B);
+    assertThat(texts(SCRIPT)).containsExactly("new", "own", "new");
+  }
+
+  @Test
   void aCopyIsAChangeOfItsOwnAlthoughADirectorIsBehind() {
     skipped = List.of("lb3");
     apply(B);
@@ -173,7 +204,7 @@ class CopiedFilesTest extends RolloutRig {
     assertThat(texts("cert")).containsExactly("3" + PEM, "1" + PEM, "1" + PEM);
     assertThat(texts("key")).containsExactly("2" + PEM, "1" + PEM, "1" + PEM);
     assertThat(printed)
-        .contains("lb1: warning: /etc/cert is not rolled back, because it has changed since");
+        .contains("lb1: warning: /etc/cert is not rolled back, because it has changed since; the old contents are in .cert.previous");
   }
 
   @Test

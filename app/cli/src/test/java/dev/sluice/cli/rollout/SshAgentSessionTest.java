@@ -48,5 +48,7 @@ class SshAgentSessionTest {
     assertThat(new SshLogin("ssh -l root", false, sudo).attempts("ssh -l root", lb2)).hasSize(1);
     assertThat(new SshLogin(null, false, sudo).complete("repeat 'sluice rollback --all'"))
         .isEqualTo("repeat 'sudo sluice rollback --all'");
+    assertThat(new SshLogin(null, false, sudo).complete("run 'sudo sluice edit', 'sluice reload'"))
+        .isEqualTo("run 'sudo sluice edit', 'sudo sluice reload'");
   }
 }

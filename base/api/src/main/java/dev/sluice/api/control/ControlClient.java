@@ -320,7 +320,7 @@ public final class ControlClient {
     if (forbidden(e)) {
       return "no permission for "
           + path
-          + ": run as root or as a member of the group that owns the socket";
+          + ": run the command with sudo, or as a member of the group that owns the socket (normally sluice)";
     }
     if (absent(runtime, e)) {
       return "no daemon answers at "
