@@ -72,7 +72,10 @@ class SiteTrialTest {
     servers.getLast().ip("route", "replace", "10.79.9.0/24", "via", "10.79.3.2");
     ExternalCommand.Result routed = apply(nat);
     assertThat(routed.orThrow()).contains("is active on lb1, lb2, lb3");
-    assertThat(routed.err()).doesNotContain("not verified");
+    // The other sites have neither the route nor a client that would show the need for it.
+    assertThat(routed.err())
+        .contains("lb1: it is not verified that 10.79.1.21", "lb2: it is not verified")
+        .doesNotContain("lb3: it is not verified");
     directors.forEach(d -> assertThat(d.configurationFile()).hasContent(nat));
     assertServed();
   }
