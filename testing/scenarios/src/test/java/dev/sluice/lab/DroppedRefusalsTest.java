@@ -56,7 +56,7 @@ class DroppedRefusalsTest {
     assertThat(server.exec("nft", "list", "ruleset")).isEmpty();
   }
 
-  /** The lab has no systemd, so a shell function starts the units. */
+  /** The lab has no systemd, so a stand-in for systemctl starts the units. */
   @Test
   void theScriptForServersWithoutSluiceHidesTheVipAndDropsRefusals(Lab lab) throws IOException {
     Requirements.tool("nft", "nftables");
@@ -67,12 +67,15 @@ class DroppedRefusalsTest {
     LabWebServer.start(server, 8080, 0);
     String script =
         """
-        systemctl() {
-          case $* in "enable --now "* | "restart "*)
-            for unit; do :; done
-            sed -n 's/^ExecStart=//p' /etc/systemd/system/$unit | sh -e
-          esac
-        }
+        cat >/etc/systemd/system/systemctl <<'END'
+        #!/bin/sh
+        case $* in "enable --now "* | "restart "*)
+          for unit; do :; done
+          sed -n 's/^ExecStart=//p' /etc/systemd/system/$unit | sh -e
+        esac
+        END
+        chmod +x /etc/systemd/system/systemctl
+        PATH=/etc/systemd/system:$PATH
         """
             + realserver(server, "script", vip, "--drop-refusals", "80");
     Path units = lab.folder("units");
