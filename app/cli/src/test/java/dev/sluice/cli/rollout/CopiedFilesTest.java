@@ -204,7 +204,8 @@ class CopiedFilesTest extends RolloutRig {
     assertThat(texts("cert")).containsExactly("3" + PEM, "1" + PEM, "1" + PEM);
     assertThat(texts("key")).containsExactly("2" + PEM, "1" + PEM, "1" + PEM);
     assertThat(printed)
-        .contains("lb1: warning: /etc/cert is not rolled back, because it has changed since; the old contents are in .cert.previous");
+        .contains(
+            "lb1: warning: /etc/cert is not rolled back, because it has changed since; the old contents are in .cert.previous");
   }
 
   @Test

@@ -144,7 +144,7 @@ class AwaitingPlaneTest {
   }
 
   @Test
-  void aPlaneThatCannotGrowEndsTheWaitAndSaysWhatIsMissing() throws InterruptedException {
+  void aPlaneThatCannotGrowEndsTheWaitAndSaysWhy() throws InterruptedException {
     var plane =
         new GrowingPlane(
             lender.pinned(small).plane(),
@@ -163,7 +163,7 @@ class AwaitingPlaneTest {
       runOwnerUntil(() -> plane.reserveCapacity(fullNat));
       assertThat(events).contains(new PlaneEvent.GrowthEnded());
       assertThat(plane.apply(table(ForwardingMethod.FULLNAT)).leftOut().getFirst().reason())
-          .contains("no room for the ports");
+          .contains("could not be enlarged: no memory");
       assertThat(plane.isGrowing()).isFalse();
     } finally {
       plane.remove();
