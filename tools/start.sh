@@ -116,6 +116,9 @@ start_sluice() {
     # and the three that HotSpot would handle ignored, which it respects. SIGUSR2 is the signal with
     # which HotSpot suspends its own threads, unless another is named (16, which nothing uses).
     shield=(env --ignore-signal=HUP,INT,TERM --block-signal=HUP,INT,TERM,USR1,USR2,RTMIN+2,RTMIN+3,RTMAX-1)
+    # The OOM killer takes the daemon for smaller by half of the machine's memory. That needs a right
+    # which the daemon gives up. An operator's own value stays.
+    { [ "$(</proc/self/oom_score_adj)" != 0 ] || echo -500 >/proc/self/oom_score_adj; } 2>/dev/null || true
     keep_rights
     # Tried first, as a daemon must start with older tools too. Without a program, env is done sooner.
     if [ ${#rights[@]} != 0 ] && "${rights[@]}" "${shield[@]}" >/dev/null 2>&1; then

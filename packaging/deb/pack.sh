@@ -21,7 +21,7 @@ mkdir -p "$tree/DEBIAN" "$tree/usr/lib/systemd/system" "$tree/usr/bin" "$tree/et
   "$tree/usr/share/doc/sluice"
 cp -a "$runtime" "$tree/usr/lib/sluice"
 rm "$tree/usr/lib/sluice/bin/sluice"
-install -m 755 -t "$tree/usr/lib/sluice/bin" "$packaging/systemd/replace-daemon"
+install -m 755 -t "$tree/usr/lib/sluice/bin" "$packaging/systemd/"{replace-daemon,confine}
 cat >"$tree/usr/bin/sluice" <<'TEXT'
 #!/bin/bash
 # sluice with its own Java runtime.
@@ -32,7 +32,7 @@ start_sluice /usr/lib/sluice/bin/java -Dsluice.launcher=/usr/bin/sluice -Dsluice
 TEXT
 chmod 755 "$tree/usr/bin/sluice"
 cp "$packaging/systemd/sluice.service" "$tree/usr/lib/systemd/system/"
-install -D -m 644 -t "$tree/usr/share/sluice" "$packaging/sluice.conf"
+install -D -m 644 -t "$tree/usr/share/sluice" "$packaging/sluice.conf" "$packaging/systemd/confined.conf"
 install -D -m 644 -t "$tree/usr/share/dbus-1/system.d" "$packaging/dbus/sluice.conf"
 install -D -m 644 -t "$tree/etc/fail2ban/action.d" "$packaging/fail2ban/sluice.conf"
 install -D -m 644 "$packaging/logrotate" "$tree/etc/logrotate.d/sluice"

@@ -174,6 +174,14 @@ groups:
             Run 'sluice why instance {{ $labels.exported_instance }}' on each director for the causes.
             To keep the addresses in place meanwhile, run 'sluice drain director' on the unstable one.
 
+      - alert: SluiceAdvertsLate
+        expr: sluice_vrrp_lateness_seconds > 0.25
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} was {{ $value | humanizeDuration }} late with VRRP; a longer delay causes a failover."
+          remedy: Run 'sluice why instance NAME' there for the likely cause.
+
       - alert: SluiceDrift
         expr: max by (job, instance, peer) (sluice_peer_drifted_services) > 0
         for: 10m

@@ -2,7 +2,7 @@
 # The guest's part of ./dev bench ipvs, which packaging/trial/kernel runs: count.sh KERNEL-FOLDER LAUNCHER
 # The guest is the director. traffic.c plays the clients behind the tap "front", and the servers behind "back".
 # The tap "sync" leads to a second director, which runs in a network namespace of the same guest.
-# Each result is a line "  count ROW METHOD FIGURE...", which IpvsBench.java reads.
+# Each result is a line "  count ROW METHOD FIGURE..." or "  whole PAIR IDLE BUSY", which IpvsBench.java reads.
 set -eu
 kernel=$1
 launcher=$2
@@ -13,6 +13,8 @@ mark_vip=10.1.0.12
 run=0
 daemons=()
 relay=
+# The daemons' own instructions are counted too, so they need their usual compilers.
+unset SLUICE_JAVA_OPTS
 
 fail() {
   echo "  $*"
@@ -81,6 +83,26 @@ count() {
   done
 }
 
+# busy COMMAND...: prints the instructions a second of the whole guest during the command. One takes a nanosecond.
+busy() {
+  local before
+  before=$(</proc/uptime)
+  "$@" || return 1
+  awk -v before="$before" '{ split(before, b); printf "%d\n", 1e9 * (1 - ($2 - b[2]) / ($1 - b[1])) }' /proc/uptime
+}
+
+# whole PAIR: both directors, their daemons and the traffic, idle and at 1,000 connections a second.
+whole() {
+  local idle loaded
+  sleep 60
+  idle=$(busy sleep 120)
+  # Closed connections expire after two minutes, and the JVM has compiled by then.
+  play load DR "${vips[DR]}" 1000 130 && run=$((run + 1)) && loaded=$(busy play load DR "${vips[DR]}" 1000 40) ||
+    fail "$1: frames were lost or forwarded wrongly"
+  run=$((run + 1))
+  echo "  whole $1 $idle $loaded"
+}
+
 # await WHAT COMMAND...: waits for two minutes of the guest's clock. The command must not stop the daemons, because
 # a signal makes the kernel abandon the loading of a BPF program.
 await() {
@@ -114,8 +136,37 @@ count_ipvs() {
   count ipvs-sync
   ipvsadm --stop-daemon master
   ipvsadm --clear
+}
+
+count_keepalived() {
+  local side pids=()
+  $traffic relay &
+  relay=$!
+  for side in sync peer; do
+    {
+      configuration | grep -v redispatch
+      instance $side
+      printf '%s\n' "global_defs {" "lvs_sync_daemon $side web" lvs_flush_on_stop "}"
+    } >/tmp/$side.keepalived
+  done
+  keepalived -nl -f /tmp/sync.keepalived -p /tmp/1.pid -r /tmp/1.vrrp -c /tmp/1.check 5>&- 6>&- 7>&- 8>&- &
+  pids+=($!)
+  ip netns exec peer keepalived -nl -f /tmp/peer.keepalived -p /tmp/2.pid -r /tmp/2.vrrp -c /tmp/2.check 5>&- 6>&- 7>&- 8>&- &
+  pids+=($!)
+  await "keepalived to forward" forwards
+  whole keepalived
+  [ "$(ip netns exec peer head -n 1000 /proc/net/ip_vs_conn | wc -l)" = 1000 ] || fail "keepalived's backup has no connections"
+  kill "${pids[@]}" $relay
+  wait "${pids[@]}" $relay || true
+  relay=
   # The netfilter hooks of IPVS must not add to sluice's figures.
   rmmod ip_vs_wlc ip_vs
+}
+
+# instance DEVICE: VRRP with the README's timers, on the link between the directors.
+instance() {
+  printf '%s\n' "vrrp_instance web {" "version 3" "advert_int 0.25" "interface $1" "virtual_router_id 51" \
+    "priority $([ "$1" = sync ] && echo 150 || echo 100)" "virtual_ipaddress {" 192.0.2.10/24 "}" "}"
 }
 
 # virtual_server HEAD METHOD LINE
@@ -180,6 +231,13 @@ count_sluice() {
   await "the end of native XDP" uses_tc
   await "sync records at tc" sends_records
   count tc-sync
+
+  instance sync >>/tmp/director.conf
+  instance peer >>/tmp/peer.conf
+  kill -HUP "${daemons[@]}"
+  await "the election" grep -qs "web: .* -> MASTER" /tmp/director.log
+  whole sluice
+  stopped "${daemons[*]}" sends_records || fail "sluice has stopped its sync"
 }
 
 cp "$kernel/traffic" $traffic
@@ -189,4 +247,5 @@ make_network
 baseline=$($traffic baseline)
 echo "  kernel $(uname -r)"
 count_ipvs
+count_keepalived
 count_sluice

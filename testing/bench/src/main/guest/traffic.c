@@ -10,6 +10,7 @@
  *   traffic probe DR|NAT VIP RUN         opens a few connections, and prints the sync datagrams for each, rounded down
  *   traffic count DR|NAT VIP RUN BASE    prints the instructions of a request, a reply, a SYN and a short connection,
  *                                        with BASE subtracted for each frame, and the sync datagrams per connection
+ *   traffic load DR|NAT VIP RUN RATE SECONDS    opens RATE short connections a second
  *
  * Each RUN, a small number, has its own clients. The exit status is 1 if a frame was lost or forwarded wrongly.
  */
@@ -28,6 +29,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/syscall.h>
+#include <time.h>
 #include <unistd.h>
 #include <x86intrin.h>
 
@@ -295,6 +297,22 @@ static void probe(uint32_t first_client)
 	printf("%ld\n", sync_datagrams / BATCH);
 }
 
+static void load(uint32_t first_client, long rate, long seconds)
+{
+	struct connection conns[BATCH];
+	long ignored[ALL_STEPS] = { 0 };
+	struct timespec next;
+
+	clock_gettime(CLOCK_MONOTONIC, &next);
+	for (long opened = 0; opened < rate * seconds; opened += BATCH) {
+		play(conns, first_client + opened, BATCH, ALL_STEPS, ignored);
+		next.tv_nsec += 1000000000L * BATCH / rate;
+		next.tv_sec += next.tv_nsec / 1000000000L;
+		next.tv_nsec %= 1000000000L;
+		clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &next, NULL);
+	}
+}
+
 /* Fails unless the time stamp counter counts instructions, to within the few interrupts of a known loop. */
 static void check_counter(void)
 {
@@ -360,6 +378,9 @@ int main(int argc, char **argv)
 	} else if (argc == 6 && !strcmp(argv[1], "count")) {
 		baseline = atol(argv[5]);
 		count(read_service(argv + 2));
+	} else if (argc == 7 && !strcmp(argv[1], "load")) {
+		/* The factor leaves room for each run's clients. */
+		load(read_service(argv + 2) * 256, atol(argv[5]), atol(argv[6]));
 	} else {
 		fputs("traffic: wrong arguments; traffic.c lists the commands\n", stderr);
 		return 2;

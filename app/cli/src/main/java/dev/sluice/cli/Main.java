@@ -14,9 +14,11 @@ import dev.sluice.cli.help.Subcommands;
 import dev.sluice.cli.ipvsadm.IpvsadmCommand;
 import dev.sluice.cli.keepalived.KeepalivedCommand;
 import dev.sluice.cli.run.DaemonProcess;
+import dev.sluice.config.Confinement;
 import dev.sluice.config.KeepalivedCompat;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.UnsupportedKernelException;
+import dev.sluice.linux.process.DaemonUser;
 import java.nio.file.InvalidPathException;
 import java.util.ArrayList;
 import java.util.List;
@@ -146,6 +148,9 @@ public final class Main {
     Subcommand.Context chosen = selectDaemon(name, pidFile, context);
     if (name.equals("check") || name.equals("doctor") || name.equals("bug-report")) {
       KeepalivedCompat.assumeName(DaemonSelector.startsAsKeepalived(chosen.untrustedRuntime()));
+    }
+    if (name.equals("check") && DaemonUser.controls(chosen.untrustedRuntime().state())) {
+      Confinement.assume(Confinement.ofService());
     }
     if (name.equals("status") && pidFile == null && !context.runtimeExplicit()) {
       String others = DaemonSelector.describeOthers(chosen.runtime());

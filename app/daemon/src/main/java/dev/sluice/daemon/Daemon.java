@@ -1,7 +1,9 @@
 package dev.sluice.daemon;
 
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.control.ControlServer;
+import dev.sluice.config.Confinement;
 import dev.sluice.config.KeepalivedCompat;
 import dev.sluice.daemon.log.LoggingSetup;
 import dev.sluice.daemon.process.DaemonSignal;
@@ -17,6 +19,8 @@ import dev.sluice.daemon.systemd.ServiceManagerNotifier;
 import dev.sluice.diagnose.otherdaemons.DaemonDirectories;
 import dev.sluice.linux.Capabilities;
 import dev.sluice.linux.TestCostCounter;
+import dev.sluice.linux.UnixAccounts;
+import dev.sluice.linux.process.DaemonUser;
 import dev.sluice.linux.process.ThreadScheduling;
 import dev.sluice.linux.socket.SystemdNotify;
 import dev.sluice.linux.thread.ThreadSupervisor;
@@ -28,6 +32,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.ZoneId;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -140,6 +145,8 @@ public final class Daemon {
     boolean _ = ThreadScheduling.nice(NICE_VALUE);
     boolean _ =
         ThreadScheduling.isSafe() && ThreadScheduling.prioritizeJvmThreads(JVM_PAUSE_PRIORITY);
+    Confinement.assume(Confinement.ofThisDaemon());
+    refuseFilesOfConfinedMode();
     createRuntimeDirectory();
     String conflict = options.conflictingDaemon();
     if (conflict != null) {
@@ -194,6 +201,21 @@ public final class Daemon {
     }
     String text = e.getMessage();
     return text == null ? "cannot use " + pidPath + ": " + e : text;
+  }
+
+  private void refuseFilesOfConfinedMode() throws StartException {
+    RuntimeDir runtime = options.runtimeDir();
+    for (Path path : Arrays.asList(options.configFile(), runtime.state(), runtime.directory())) {
+      if (path != null && UnixAccounts.effectiveUid() == 0 && DaemonUser.controls(path)) {
+        throw new StartException(
+            ExitCode.FAILED,
+            "root does not run a daemon with "
+                + path
+                + ", which "
+                + DaemonUser.NAME
+                + " can write: start the confined service, or run '/usr/lib/sluice/bin/confine off'");
+      }
+    }
   }
 
   private void createRuntimeDirectory() throws StartException {

@@ -113,6 +113,7 @@ final class EffectExecutor {
       case DirectorEffect.ApplyTable e -> {
         DirectorInput applied = subsystems.plane.apply(e.table());
         subsystems.vrrp.stranded().onTable(e.table());
+        subsystems.sync.onTable(e.table());
         subsystems.syncDaemons.onTableApplied(e.table(), subsystems.plane.get());
         if (!subsystems.planeChoice.isIpvs()) {
           subsystems.connectionLog.onTable();

@@ -218,6 +218,7 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
             () -> subsystems.overviewRows.tick(subsystems.plane.get()),
             subsystems::pollFirewall,
             TemporarySysctls::tick,
+            () -> subsystems.memoryLock.tick(configuration.get(), System.nanoTime()),
             subsystems::reclaimHeap));
   }
 

@@ -361,6 +361,7 @@ final class SubsystemRequestHandler implements CommandTextProvider.DaemonState {
         subsystems.bfd,
         subsystems.sync,
         subsystems.firewall.problems(),
+        subsystems.memoryLock.protection(),
         core,
         history);
   }

@@ -34,6 +34,7 @@ import dev.sluice.daemon.override.ChangeCommandHandler;
 import dev.sluice.daemon.override.OverrideStore;
 import dev.sluice.daemon.plane.PlaneSelector;
 import dev.sluice.daemon.process.HeapReclaimer;
+import dev.sluice.daemon.process.MemoryLockKeeper;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.reload.ClientLossMonitor;
 import dev.sluice.daemon.reload.ReloadControlFiles;
@@ -99,6 +100,7 @@ final class Subsystems {
   final TrafficRecorder traffic = new TrafficRecorder();
   final OverviewRowCache overviewRows = new OverviewRowCache();
   final HeapReclaimer heap = new HeapReclaimer();
+  final MemoryLockKeeper memoryLock = new MemoryLockKeeper();
   final SiteHealthFileWriter healthFile =
       new SiteHealthFileWriter(StateFile.thread("writing the site's health file"));
   final Notifier notifier;
@@ -309,6 +311,7 @@ final class Subsystems {
     if (event instanceof JournalEvent.Vrrp(VrrpEvent vrrpEvent)) {
       if (vrrpEvent instanceof VrrpEvent.StateChanged change && change.to() == VrrpState.MASTER) {
         plane.prepareTakeover();
+        sync.prepareTakeover();
       }
       core.execute(() -> {
         syncDaemons.onVrrpEvent(vrrpEvent);

@@ -69,7 +69,7 @@ class ApiJsonTest {
                 StatusReport.Plane.class, PlaneType.NONE, "auto", false, List.of(), Map.of()),
             List.of(),
             List.of(),
-            new StatusReport.VrrpLoop(true, 5, 16, 64, 99, Map.of()),
+            new StatusReport.VrrpLoop(true, 5, 16, 64, 99, Map.of(), 0, null, null),
             List.of(),
             Map.of(),
             List.of(),

@@ -75,6 +75,11 @@ public interface ConfigEnvironment {
     return false;
   }
 
+  /** Returns the rights of the daemon that will run the file, or empty if it has root's. */
+  default Optional<Confinement> confinement() {
+    return Optional.empty();
+  }
+
   /**
    * Returns a second configuration file that a daemon started with {@code file} must read too. This
    * applies when sluice replaces keepalived's service, which has both sluice.conf and

@@ -223,6 +223,11 @@ final class HostEnvironment implements ConfigEnvironment {
   }
 
   @Override
+  public Optional<Confinement> confinement() {
+    return Confinement.assumed();
+  }
+
+  @Override
   public Optional<Path> companionOf(String file) {
     return KeepalivedCompat.companionOf(file);
   }

@@ -22,6 +22,11 @@ public final class AvailableMemory {
     return bytes(Path.of("/proc"), Path.of("/sys/fs/cgroup"));
   }
 
+  /** Returns the machine's memory, whatever limit a cgroup sets. */
+  public static long installedBytes() {
+    return readLong(Path.of("/proc/meminfo"), "MemTotal:", DEFAULT_BYTES >> 10) << 10;
+  }
+
   static long bytes(Path proc, Path cgroups) {
     long minBytes = readLong(proc.resolve("meminfo"), "MemAvailable:", DEFAULT_BYTES >> 10) << 10;
     for (String line : lines(proc.resolve("self/cgroup"))) {

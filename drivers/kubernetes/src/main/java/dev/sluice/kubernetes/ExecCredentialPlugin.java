@@ -1,5 +1,6 @@
 package dev.sluice.kubernetes;
 
+import dev.sluice.linux.process.HostToolRunner;
 import io.fabric8.kubernetes.api.model.ExecConfig;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -74,7 +75,7 @@ final class ExecCredentialPlugin {
   }
 
   private static byte[] output(ProcessBuilder builder) throws IOException {
-    Process process = builder.start();
+    Process process = HostToolRunner.startAsScript(builder);
     try {
       process.getOutputStream().close();
       var output = new FutureTask<>(() -> process.getInputStream().readNBytes(MAX_OUTPUT_BYTES));

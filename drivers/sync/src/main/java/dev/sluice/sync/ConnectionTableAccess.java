@@ -49,6 +49,11 @@ public interface ConnectionTableAccess {
     var _ = insert(handshakes);
   }
 
+  /** Returns whether all services use TCP, the only protocol with sync records. Must not block. */
+  default boolean hasOnlyTcp() {
+    return false;
+  }
+
   /**
    * Returns whether a handover (a planned move of VIPs) is in progress, or the data plane is
    * delaying its resets of unknown connections until a peer's connections have arrived. Must not

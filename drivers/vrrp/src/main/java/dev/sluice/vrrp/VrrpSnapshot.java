@@ -47,7 +47,14 @@ public record VrrpSnapshot(
       List<Script> scripts,
       boolean realTime,
       Map<VrrpCounter, Long> unmatched) {
-    this(instances, groups, scripts, realTime, unmatched, new Lateness(0, 0, 0, 0), List.of());
+    this(
+        instances,
+        groups,
+        scripts,
+        realTime,
+        unmatched,
+        new Lateness(0, 0, 0, 0, 0, null),
+        List.of());
   }
 
   /** Returns the snapshot that applies while VRRP is not running. */
@@ -59,8 +66,24 @@ public record VrrpSnapshot(
    * How late the timers have fired since startup. The percentiles are accurate to a factor of two.
    *
    * @param count the number of timers that have fired
+   * @param recentMaxNanos the worst delay of the last five minutes
+   * @param delay the last long delay that was not overshadowed by a recent longer one, or null
    */
-  public record Lateness(long count, long medianNanos, long p99Nanos, long maxNanos) {}
+  public record Lateness(
+      long count,
+      long medianNanos,
+      long p99Nanos,
+      long maxNanos,
+      long recentMaxNanos,
+      @Nullable Delay delay) {}
+
+  /**
+   * A long delay of the VRRP thread.
+   *
+   * @param at when it ended
+   * @param cause the likely cause, as a clause
+   */
+  public record Delay(Instant at, long nanos, String cause) {}
 
   /**
    * The details of one VRRP instance.

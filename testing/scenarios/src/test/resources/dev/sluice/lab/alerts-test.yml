@@ -177,6 +177,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="SluiceNoBackup", severity="warning"}', value: 2}
 
+  - name: only the director whose adverts were late
+    interval: 1m
+    input_series:
+      - {series: 'sluice_vrrp_lateness_seconds{job="web", instance="lb1"}', values: '0.6x3'}
+      - {series: 'sluice_vrrp_lateness_seconds{job="web", instance="lb2"}', values: '0.04x3'}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="SluiceAdvertsLate", instance="lb1"}', value: 1}
+
   - name: drift and an edited file, once they outlast a rollout
     interval: 1m
     input_series:

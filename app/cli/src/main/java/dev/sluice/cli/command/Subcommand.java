@@ -77,7 +77,7 @@ public interface Subcommand {
      */
     @Override
     public RuntimeDir runtime() {
-      String problem = RuntimeDirCheck.rejectionReason(runtime);
+      String problem = RuntimeDirCheck.rejectionReasonForCommand(runtime);
       if (problem != null) {
         throw CommandException.failed(problem);
       }

@@ -12,6 +12,7 @@ import dev.sluice.cli.rollout.WorkingCopy;
 import dev.sluice.daemon.reload.AcceptedConfigStore;
 import dev.sluice.daemon.reload.MainFileInstallation;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.process.DaemonUser;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -31,7 +32,7 @@ record ConfigurationInstaller(Subcommand.Context context, boolean force) {
   /** Copies a file into the runtime directory. */
   static MainFileInstallation stage(Path file, RuntimeDir runtime) {
     byte[] text;
-    try {
+    try (var _ = DaemonUser.at(file)) {
       text = Files.readAllBytes(file);
     } catch (IOException e) {
       throw CommandException.failed("cannot read " + file + ": " + FileError.reason(e));

@@ -8,6 +8,7 @@ import dev.sluice.cli.command.Subcommand;
 import dev.sluice.config.ConfigFormatter;
 import dev.sluice.config.DecodedFileText;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.process.DaemonUser;
 import dev.sluice.linux.state.AtomicFile;
 import java.io.IOException;
 import java.nio.charset.Charset;
@@ -98,7 +99,7 @@ public final class FmtCommand implements Subcommand {
    */
   private static void write(Path file, byte[] text) {
     Path tempFile = null;
-    try {
+    try (var _ = DaemonUser.at(file)) {
       Path target = file.toRealPath();
       PosixFileAttributes before = Files.readAttributes(target, PosixFileAttributes.class);
       tempFile =

@@ -1,6 +1,7 @@
 package dev.sluice.cli.doctor;
 
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.control.ControlClient;
 import dev.sluice.api.control.ControlClient.NoDaemonException;
 import dev.sluice.api.control.ControlClient.RefusedException;
@@ -17,11 +18,15 @@ import dev.sluice.cli.doctor.DoctorFinding.Level;
 import dev.sluice.cli.doctor.SystemServiceCheck.DaemonReachability;
 import dev.sluice.cli.text.RemedyDeduplicator;
 import dev.sluice.cli.text.TextTable;
+import dev.sluice.config.Confinement;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.reference.KeywordArticle.Example;
+import dev.sluice.daemon.process.RuntimeDirCheck;
 import dev.sluice.diagnose.firewall.DroppingChain;
 import dev.sluice.diagnose.host.LiveHostNetworkState;
 import dev.sluice.diagnose.otherdaemons.ConflictingDaemonFinder;
+import dev.sluice.linux.process.DaemonUser;
+import dev.sluice.linux.process.MemoryLock;
 import io.avaje.json.JsonWriter;
 import io.avaje.json.stream.JsonStream;
 import java.io.StringWriter;
@@ -80,6 +85,10 @@ public final class DoctorCommand implements Subcommand {
         "with -f: run each network health check of the file's real servers once");
     Declare.flag(
         spec, "--run-scripts", "like --run-checks, but also run the scripts of MISC_CHECK");
+    Declare.flag(
+        spec,
+        "--confined",
+        "name what would not work in the confined mode; implied while it is on");
     OutputFormat.declare(spec);
   }
 
@@ -132,6 +141,7 @@ public final class DoctorCommand implements Subcommand {
               configuration,
               daemon == null ? 0 : daemon.pid(),
               ConflictingDaemonFinder::udpPortOwner));
+      findings.addAll(MemoryLockCheck.examine(daemon, MemoryLock.isUnlimited()));
       findings.addAll(RunningDaemonCheck.examine(daemon));
       findings.addAll(TcProgramOrderCheck.examine(daemon));
       findings.addAll(ClientTrafficCheck.examine(daemon, configuration));
@@ -140,11 +150,21 @@ public final class DoctorCommand implements Subcommand {
               daemon, configuration, advert -> DroppingChain.ofAdverts(facts.firewall(), advert)));
       findings.addAll(SyncFirewallCheck.examine(facts));
       findings.addAll(FullNatCheck.checkLocalAddresses(kernel, configuration));
-      if (callsProviders) {
-        findings.addAll(FloatingIpCheck.examine(configuration));
+      RuntimeDir runtime = context.runtime();
+      if (facts.checkedFile() != null
+          && (line.hasMatchedOption("--confined") || DaemonUser.controls(runtime.state()))) {
+        findings.addAll(
+            ConfinementCheck.examine(facts.checkedFile().loaded(), Confinement.ofService()));
       }
-      if (runsChecks && configuration != null) {
-        findings.addAll(ServerCheckRun.examine(configuration, runsScripts));
+      // These run the file's scripts, and send what its token files hold.
+      try (var _ = RuntimeDirCheck.actAsDaemon(runtime);
+          var _ = DaemonUser.at(fileToCheck == null ? runtime.state() : fileToCheck)) {
+        if (callsProviders) {
+          findings.addAll(FloatingIpCheck.examine(configuration));
+        }
+        if (runsChecks && configuration != null) {
+          findings.addAll(ServerCheckRun.examine(configuration, runsScripts));
+        }
       }
     }
     findings.addAll(PeerSyncCheck.examine(daemon));

@@ -157,8 +157,7 @@ public final class HostDoctor {
           have, needsForwarding() ? Level.FAIL : Level.WARN, "BPF", "loading the forwarding plane");
     }
     if (bpf && !have.contains("SYS_ADMIN")) {
-      requireCapability(
-          have, Level.WARN, "SYS_ADMIN", "mounting bpffs, adopting a running forwarding plane");
+      requireCapability(have, Level.WARN, "SYS_ADMIN", "mounting bpffs, naming other BPF programs");
     }
     if (findings.stream().noneMatch(f -> f.subject().equals("capabilities"))) {
       findings.add(DoctorFinding.ok("capabilities", "all required capabilities are present"));

@@ -17,6 +17,7 @@ import dev.sluice.daemon.reload.ConfigFileReplacer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.UnixAccounts;
+import dev.sluice.linux.process.DaemonUser;
 import dev.sluice.linux.state.AtomicFile;
 import dev.sluice.sync.key.KeyFileException;
 import dev.sluice.sync.key.KeyRotation;
@@ -146,7 +147,7 @@ public final class InitCommand implements Subcommand {
     out.print(
         "\nRemaining steps:\n\n"
             + cluster.remainingSteps(
-                file, ipvs, context.terminal().environment().containsKey("SUDO_USER")));
+                file, ipvs, SudoUser.uid(context.terminal().environment()).isPresent()));
     return ExitCode.OK;
   }
 
@@ -192,7 +193,7 @@ public final class InitCommand implements Subcommand {
     if (Files.isRegularFile(key)) {
       return "kept the existing key " + key;
     }
-    try {
+    try (var _ = DaemonUser.at(key)) {
       AtomicFile.createFolderOf(key);
       KeyRotation.create(key);
       return "created the key " + key;
@@ -216,7 +217,7 @@ public final class InitCommand implements Subcommand {
   }
 
   private static String write(Path file, byte[] text, boolean replace) {
-    try {
+    try (var _ = DaemonUser.at(file)) {
       if (replace) {
         FileError.requireRegularFile(file);
         ConfigFileReplacer.of(file.toString()).install(text);

@@ -10,6 +10,7 @@ import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.LoadResult;
 import dev.sluice.daemon.reload.ConfigTree;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.process.DaemonUser;
 import dev.sluice.linux.state.AtomicFile;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -107,7 +108,11 @@ record EditFolder(WorkingCopy copy, CopyBase.Checkout checkout, ConfigTree tree)
             && !Files.exists(tree.copyOf(name))
             && Files.isRegularFile(installed);
     if (isNew) {
-      tree.write(LocalRolloutAgentHost.readFile(name, installed));
+      FileText text;
+      try (var _ = DaemonUser.at(tree.main())) {
+        text = LocalRolloutAgentHost.readFile(name, installed);
+      }
+      tree.write(text);
     }
     return isNew;
   }

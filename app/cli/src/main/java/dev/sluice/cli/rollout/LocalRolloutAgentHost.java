@@ -26,6 +26,7 @@ import dev.sluice.daemon.reload.AcceptedConfigStore;
 import dev.sluice.daemon.reload.ReplacedFiles;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.UnixAccounts;
+import dev.sluice.linux.process.DaemonUser;
 import dev.sluice.linux.state.AtomicFile;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -374,6 +375,12 @@ final class LocalRolloutAgentHost implements RolloutAgentHost {
   }
 
   @Override
+  public Step.Trust trust() {
+    return new Step.Trust(
+        DaemonUser.controls(runtime.state()), DaemonUser.controls(store.rolloutFile()));
+  }
+
+  @Override
   public Instant now() {
     return Instant.now();
   }
@@ -419,6 +426,10 @@ final class LocalRolloutAgentHost implements RolloutAgentHost {
             + file
             + ": "
             + FileError.reason(e)
-            + (needsRoot ? "; run the command with sudo" : ""));
+            + (!needsRoot
+                ? ""
+                : DaemonUser.controls(file)
+                    ? RolloutFileInstaller.chownAdvice(file)
+                    : "; run the command with sudo"));
   }
 }

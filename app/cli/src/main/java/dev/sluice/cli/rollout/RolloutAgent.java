@@ -171,7 +171,8 @@ final class RolloutAgent {
             health.serves(),
             health.livePeers(),
             host.last().orElse(null),
-            host.revisions());
+            host.revisions(),
+            host.trust());
     return state;
   }
 

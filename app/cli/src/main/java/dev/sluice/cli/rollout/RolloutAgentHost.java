@@ -169,4 +169,7 @@ interface RolloutAgentHost {
 
   /** Waits between two polls. */
   void sleep();
+
+  /** Returns what the user of the confined mode could have written here. */
+  Step.Trust trust();
 }

@@ -4,6 +4,7 @@ import dev.sluice.api.ExitCode;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Subcommand;
+import dev.sluice.daemon.process.RuntimeDirCheck;
 import java.time.Duration;
 
 /**
@@ -35,6 +36,8 @@ public final class RolloutAgentProcess {
    * Executes the steps that arrive on standard input, until the input ends or the heartbeats stop.
    */
   public static int run(Subcommand.Context context) {
+    // This lasts until the process ends, because the shutdown hook writes files too.
+    var _ = RuntimeDirCheck.actAsDaemon(context.runtime());
     var process = new RolloutAgentProcess(context.runtime());
     Runtime.getRuntime().addShutdownHook(new Thread(process::end));
     try {

@@ -5,6 +5,7 @@ import dev.sluice.api.rollout.FileText;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.daemon.reload.ConfigFileReplacer;
 import dev.sluice.linux.UnixAccounts;
+import dev.sluice.linux.process.DaemonUser;
 import dev.sluice.linux.state.AtomicFile;
 import dev.sluice.linux.state.StateFileChecksum;
 import java.io.IOException;
@@ -49,9 +50,17 @@ record RolloutFileInstaller(Path main, RuntimeDir runtime, Supplier<List<FileTex
     Path file = location(name).file();
     if (!Files.isWritable(nearestExistingFolder(file))
         || (Files.exists(file) && !Files.isWritable(file))) {
-      throw CommandException.failed("cannot replace " + file + ": it or its folder is read-only");
+      throw CommandException.failed(
+          "cannot replace "
+              + file
+              + ": it or its folder is read-only"
+              + (DaemonUser.controls(file) ? chownAdvice(file) : ""));
     }
     requireFreeSpace(file, 0);
+  }
+
+  static String chownAdvice(Path file) {
+    return "; in the confined mode, run 'chown -h " + DaemonUser.NAME + ": " + file + "' as root";
   }
 
   /** Fails unless the disks have space for the files, and for the record of the change. */

@@ -53,4 +53,9 @@ record RolloutFileOrigin(
   boolean replaces(RolloutParticipant director) {
     return peer != null && director.name().equals(local);
   }
+
+  /** Returns whether the files were read on this director. */
+  boolean comesFrom(String director) {
+    return director.equals(peer == null ? local : peer);
+  }
 }

@@ -15,6 +15,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -99,6 +100,7 @@ final class RolloutPreflight {
     checkSkippedNames(
         Stream.concat(members.stream(), removed.stream()).toList(),
         DirectorSiteMap.of(removed, running).names());
+    checkTrust(states);
     offer(states, notes);
     // The directors of a site that is removed as a whole need not be stopped, because they keep
     // their own VRRP election.
@@ -116,6 +118,32 @@ final class RolloutPreflight {
     possibleSecondMasters.forEach(member -> blockers.refuseIfAny(leftOut.secondMasters(member)));
     return new Result(
         all, leftOutNames, untouched, RolloutGoal.lastRolloutNumber(states) + 1, copiesStay);
+  }
+
+  /** A confined daemon must not be able to choose what root runs on a director. */
+  private void checkTrust(Map<Member, Step.State> states) {
+    List<String> sources = new ArrayList<>();
+    List<String> asRoot = new ArrayList<>();
+    states.forEach((member, state) -> {
+      Step.Trust trust = Objects.requireNonNullElse(state.trust(), new Step.Trust(false, false));
+      boolean isSource =
+          goal instanceof RolloutGoal.Apply apply
+              ? trust.confined() && apply.origin().comesFrom(member.name())
+              : trust.confinedRecord();
+      if (isSource) {
+        sources.add(member.name());
+      }
+      if (!trust.confined()) {
+        asRoot.add(member.name());
+      }
+    });
+    if (!sources.isEmpty() && !asRoot.isEmpty()) {
+      blockers.refuseUnlessForced(
+          List.of(
+              "the confined daemon of %s could have written %s, and %s would run it as root"
+                  .formatted(String.join(", ", sources), goal.name(), String.join(", ", asRoot))),
+          "apply a file that you have read from " + asRoot.getFirst());
+    }
   }
 
   private void checkSkippedNames(List<Member> known, List<String> removedSites) {

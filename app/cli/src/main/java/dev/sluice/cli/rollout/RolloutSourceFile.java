@@ -11,6 +11,7 @@ import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.global.Cluster;
 import dev.sluice.daemon.reload.RolloutPreview;
 import dev.sluice.linux.Diagnosis;
+import dev.sluice.linux.process.DaemonUser;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -43,7 +44,12 @@ record RolloutSourceFile(RolloutGoal.Apply goal, List<Member> members, DirectorS
   }
 
   static RolloutSourceFile read(Path file) {
-    EditFolder edit = EditFolder.of(file).orElse(null);
+    try (var _ = DaemonUser.at(file)) {
+      return read(file, EditFolder.of(file).orElse(null));
+    }
+  }
+
+  private static RolloutSourceFile read(Path file, @Nullable EditFolder edit) {
     FileText main = LocalRolloutAgentHost.readFile(FileText.MAIN, file);
     ParsedFile parsed =
         edit == null
@@ -76,10 +82,13 @@ record RolloutSourceFile(RolloutGoal.Apply goal, List<Member> members, DirectorS
         edit != null
             ? edit.files(parsed.results.values())
             : new FileSet(Stream.concat(Stream.of(main), parsed.includedTexts().stream()).toList());
-    FileText key =
-        Files.isReadable(cluster.key())
-            ? LocalRolloutAgentHost.readFile("key", cluster.key())
-            : null;
+    FileText key;
+    try (var _ = DaemonUser.at(edit == null ? cluster.key() : edit.tree().main())) {
+      key =
+          Files.isReadable(cluster.key())
+              ? LocalRolloutAgentHost.readFile("key", cluster.key())
+              : null;
+    }
     List<Member> members = RolloutPreview.members(cluster);
     return new RolloutSourceFile(
         new RolloutGoal.Apply(file.toString(), files, parsed.fileCounts(), key),

@@ -4,8 +4,10 @@ import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.Readers;
 import dev.sluice.api.rollout.SuppliedFile;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.process.DaemonUser;
 import dev.sluice.linux.state.AtomicFile;
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -67,7 +69,7 @@ final class SuppliedFiles {
    */
   static Optional<SuppliedFile> readOperators(Path main, String name) {
     Path folder = parentOf(main.toAbsolutePath());
-    try {
+    try (var _ = DaemonUser.at(main)) {
       List<String> trusted = List.of("0", uid(main), System.getenv().getOrDefault("SUDO_UID", "0"));
       for (Path path = folder.resolve(name); !path.equals(folder); path = parentOf(path)) {
         if (!trusted.contains(uid(path, LinkOption.NOFOLLOW_LINKS))) {
@@ -189,15 +191,15 @@ final class SuppliedFiles {
           try {
             view.setOwner(
                 file.owner() == null ? daemon : accounts.lookupPrincipalByName(file.owner()));
-          } catch (UserPrincipalNotFoundException _) {
+          } catch (UserPrincipalNotFoundException | FileSystemException _) {
             view.setOwner(daemon);
           }
           try {
             if (file.group() != null) {
               view.setGroup(accounts.lookupPrincipalByGroupName(file.group()));
             }
-          } catch (UserPrincipalNotFoundException _) {
-            // Another group must not get the rights of the missing one.
+          } catch (UserPrincipalNotFoundException | FileSystemException _) {
+            // Another group must not get the rights of one that is missing, or not the writer's.
             mode = mode.substring(0, 3) + mode.substring(6) + mode.substring(6);
           }
           view.setPermissions(PosixFilePermissions.fromString(mode));

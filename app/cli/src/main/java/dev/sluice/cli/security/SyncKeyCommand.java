@@ -5,6 +5,7 @@ import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.Subcommand;
+import dev.sluice.linux.process.DaemonUser;
 import dev.sluice.sync.key.KeyFileException;
 import dev.sluice.sync.key.KeyRotation;
 import java.nio.file.Path;
@@ -69,7 +70,7 @@ public final class SyncKeyCommand implements Subcommand {
               + " are two steps: every director has to get the file in between");
     }
     String done;
-    try {
+    try (var _ = DaemonUser.at(file)) {
       if (add) {
         KeyRotation.add(file);
         done =

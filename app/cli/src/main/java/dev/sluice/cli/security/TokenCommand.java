@@ -9,6 +9,7 @@ import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.cli.status.StatusJsonSelector;
 import dev.sluice.cli.text.TextTable;
+import dev.sluice.daemon.process.RuntimeDirCheck;
 import dev.sluice.linux.FileError;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -78,7 +79,7 @@ public final class TokenCommand implements Subcommand {
     }
     OutputFormat output = OutputFormat.of(line);
     var tokens = new TokenStore(context.runtime());
-    try {
+    try (var _ = RuntimeDirCheck.actAsDaemon(context.runtime())) {
       switch (action) {
         case "create" -> create(tokens, name, line.hasMatchedOption(ADMIN), context);
         case "list" -> list(tokens, output, context);

@@ -49,7 +49,7 @@ class PeerSyncCheckTest {
         Samples.of(StatusReport.Plane.class, PlaneType.XDP, "auto", false, List.of(), Map.of()),
         List.of(),
         warnings,
-        new StatusReport.VrrpLoop(true, 1, 1, 1, 1, Map.of()),
+        new StatusReport.VrrpLoop(true, 1, 1, 1, 1, Map.of(), 0, null, null),
         List.of(),
         Map.of(),
         peers,

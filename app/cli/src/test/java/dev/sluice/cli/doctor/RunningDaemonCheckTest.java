@@ -86,7 +86,7 @@ class RunningDaemonCheckTest {
                 planeFault != null),
             List.of(),
             List.of(),
-            new StatusReport.VrrpLoop(true, 1, 1, 1, 1, Map.of()),
+            new StatusReport.VrrpLoop(true, 1, 1, 1, 1, Map.of(), 0, null, null),
             List.of(),
             Map.of(),
             List.of(),

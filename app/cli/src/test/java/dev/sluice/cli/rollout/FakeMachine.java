@@ -61,6 +61,7 @@ final class FakeMachine implements RolloutAgentHost {
   Inspection inspection =
       new Inspection(List.of(), List.of(), List.of(), List.of(), null, List.of(), 0);
   VipProbe.Result probed = VipProbe.Result.ACCEPTED;
+  Step.Trust trust = new Step.Trust(false, false);
   boolean master;
   boolean reachable = true;
   boolean locked;
@@ -174,6 +175,11 @@ final class FakeMachine implements RolloutAgentHost {
         peers,
         empty ? null : KEY,
         sites);
+  }
+
+  @Override
+  public Step.Trust trust() {
+    return trust;
   }
 
   @Override

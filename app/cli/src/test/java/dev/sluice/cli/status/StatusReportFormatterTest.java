@@ -221,7 +221,8 @@ public class StatusReportFormatterTest {
                   2,
                   Map.of())),
           List.of("VI_LONG_NAME is in FAULT: interface eth1 is down"),
-          new StatusReport.VrrpLoop(false, 7, 32, 131, 2_097, Map.of("unknown_vrid", 3L)),
+          new StatusReport.VrrpLoop(
+              false, 7, 32, 131, 2_097, Map.of("unknown_vrid", 3L), 0, null, null),
           List.of(),
           Map.of(),
           List.of(),

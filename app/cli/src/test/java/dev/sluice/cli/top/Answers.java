@@ -227,7 +227,7 @@ final class Answers {
             new ConnectionTable(812_345, 4_194_304, false)),
         List.of(),
         List.of(),
-        new StatusReport.VrrpLoop(true, 1, 0, 0, 0, Map.of()),
+        new StatusReport.VrrpLoop(true, 1, 0, 0, 0, Map.of(), 0, null, null),
         List.of(),
         Map.of(),
         List.of(Samples.of(Peer.class, "192.0.2.2", step, step)),

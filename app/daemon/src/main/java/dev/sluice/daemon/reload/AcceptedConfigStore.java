@@ -7,6 +7,7 @@ import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.LastRollout;
 import dev.sluice.api.rollout.StoredRevision;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.process.DaemonUser;
 import dev.sluice.linux.state.AtomicFile;
 import dev.sluice.linux.state.StateFileChecksum;
 import dev.sluice.linux.state.TwoVersionTextStore;
@@ -131,6 +132,10 @@ public record AcceptedConfigStore(RuntimeDir runtime) {
 
   /** Returns an error message if a {@link #rollbackSource} is damaged, and otherwise null. */
   public @Nullable String checkIntegrity(Path savedCopy) {
+    if (DaemonUser.controls(savedCopy) && !DaemonUser.controls(runtime.state())) {
+      return savedCopy
+          + " stems from the confined mode, and root would run its scripts: read it first";
+    }
     try {
       return mainFiles().damaged().contains(savedCopy)
           ? savedCopy

@@ -1,6 +1,7 @@
 package dev.sluice.daemon.reload;
 
 import dev.sluice.api.config.ReloadAnswer;
+import dev.sluice.config.Confinement;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.diff.ConfigurationChanges;
@@ -117,7 +118,11 @@ public final class BrokenConfigReloadGuard {
       return loaded.diagnostics().stream()
           .filter(d -> d.severity().compareTo(Diagnostic.Severity.ERROR) >= 0)
           .max(Comparator.comparing(Diagnostic::severity))
-          .map(d -> locationPrefix(d) + d.message())
+          .map(d ->
+              locationPrefix(d)
+                  + d.message()
+                  // The operator's own check of the file may run with other rights.
+                  + (d.code().equals(Confinement.NEEDS_ROOT) ? "; " + d.remedy() : ""))
           .orElse("it cannot be run");
     }
     return null;

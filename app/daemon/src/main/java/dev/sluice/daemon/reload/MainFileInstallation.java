@@ -5,6 +5,7 @@ import dev.sluice.api.config.Candidate;
 import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.rollout.Readers;
+import dev.sluice.daemon.process.RuntimeDirCheck;
 import dev.sluice.linux.state.AtomicFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,7 +37,7 @@ public final class MainFileInstallation implements AutoCloseable {
     candidate =
         new Candidate(
             "candidate-" + Long.toUnsignedString(ThreadLocalRandom.current().nextLong(), 36), name);
-    try {
+    try (var _ = RuntimeDirCheck.actAsDaemon(runtime)) {
       AtomicFile.write(candidate.file(runtime), text, "rw-------");
       Path _ = Files.setOwner(candidate.file(runtime), Files.getOwner(runtime.directory()));
     } catch (IOException e) {
@@ -69,7 +70,7 @@ public final class MainFileInstallation implements AutoCloseable {
     if (!trial.isApplied()) {
       return trial;
     }
-    try {
+    try (var _ = RuntimeDirCheck.actAsDaemon(runtime)) {
       var replacer = ConfigFileReplacer.of(file.toString());
       replacer.restrictReaders(readers, runtime);
       replacer.install(text);

@@ -15,8 +15,10 @@ import dev.sluice.config.model.vrrp.NotifyScripts;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.daemon.reload.ReferencedFile.Kind;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -41,18 +43,27 @@ final class ReferencedFileCollector {
   static final String KEY_FILE_PREFIX = "file:";
 
   private final Map<String, ReferencedFile> filesByName = new LinkedHashMap<>();
+  private final Set<Script> scripts = new LinkedHashSet<>();
 
   private ReferencedFileCollector() {}
 
   /** Returns the files that a configuration refers to, without duplicates. */
   static List<ReferencedFile> collect(Configuration configuration) {
+    return List.copyOf(of(configuration).filesByName.values());
+  }
+
+  static List<Script> scripts(Configuration configuration) {
+    return List.copyOf(of(configuration).scripts);
+  }
+
+  private static ReferencedFileCollector of(Configuration configuration) {
     var files = new ReferencedFileCollector();
     files.addGlobal(configuration.global());
     files.addVrrp(configuration);
     configuration.virtualServers().forEach(files::addService);
     configuration.selectedServices().forEach(selected -> files.addService(selected.service()));
     files.addCredentials(configuration);
-    return List.copyOf(files.filesByName.values());
+    return files;
   }
 
   /** Returns the script or the certificates of a health check. */
@@ -161,6 +172,7 @@ final class ReferencedFileCollector {
     if (script == null || script.command().getFirst().startsWith("<")) {
       return;
     }
+    scripts.add(script);
     String program = script.command().getFirst();
     add(Kind.SCRIPT, program);
     if (script.command().size() > 1 && INTERPRETER.matcher(program).matches()) {

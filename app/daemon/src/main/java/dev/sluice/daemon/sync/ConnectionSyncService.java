@@ -9,6 +9,7 @@ import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.RtnetlinkClient;
 import dev.sluice.lvs.DataPlane;
+import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.connection.SyncedConnection.Server;
 import dev.sluice.report.source.SyncStateSource;
 import dev.sluice.sync.ConnectionAttemptCounts;
@@ -203,6 +204,19 @@ public final class ConnectionSyncService implements SyncStateSource, AutoCloseab
    */
   public void holdResets(boolean held) {
     connections.holdResets(held);
+  }
+
+  /** Reports the table that the data plane has got. */
+  public void onTable(ServiceTable table) {
+    connections.onTable(table);
+  }
+
+  /** See {@link SyncDriver#prepareTakeover}. */
+  public void prepareTakeover() {
+    SyncDriver current = driver;
+    if (current != null) {
+      current.prepareTakeover();
+    }
   }
 
   /** Returns access to this director's connections for the IPVS sync daemons. */

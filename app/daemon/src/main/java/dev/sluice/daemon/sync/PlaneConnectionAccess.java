@@ -1,10 +1,12 @@
 package dev.sluice.daemon.sync;
 
+import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.daemon.loop.FailureLoggingTask;
 import dev.sluice.director.peer.EmptyConnectionStore;
 import dev.sluice.director.port.SyncScope;
 import dev.sluice.lvs.DataPlane;
+import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.KernelConnectionTable;
@@ -61,6 +63,7 @@ final class PlaneConnectionAccess implements ConnectionTableAccess {
   private final AtomicInteger waitingRecords = new AtomicInteger();
   private volatile SyncScope scope = SyncScope.ALL;
   private volatile boolean holdsResets;
+  private volatile boolean onlyTcp;
   private @Nullable ConnectionStore kernelStore;
 
   /** The settings for sync records that were last applied, and the plane that received them. */
@@ -131,6 +134,19 @@ final class PlaneConnectionAccess implements ConnectionTableAccess {
   public @Nullable ConnectionStore store() {
     ConnectionStore all = unfilteredStore();
     return all == null ? null : scope.filter(all);
+  }
+
+  void onTable(ServiceTable table) {
+    // A firewall mark can select any protocol.
+    onlyTcp =
+        table.services().stream()
+            .allMatch(
+                service -> service.key().protocol() == Protocol.TCP && service.key().mark() == 0);
+  }
+
+  @Override
+  public boolean hasOnlyTcp() {
+    return onlyTcp;
   }
 
   @Override

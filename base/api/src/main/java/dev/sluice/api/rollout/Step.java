@@ -143,7 +143,17 @@ public sealed interface Step {
       boolean serves,
       List<String> livePeers,
       @Nullable LastRollout last,
-      @Nullable KnownRevisions revisions) {}
+      @Nullable KnownRevisions revisions,
+      @Nullable Trust trust) {}
+
+  /**
+   * What the user of the confined mode could have written on a director. Older agents send none.
+   *
+   * @param confined whether the daemon runs as that user, who can then write its files
+   * @param confinedRecord whether the record of the last rollout stems from such a time
+   */
+  @Json
+  record Trust(boolean confined, boolean confinedRecord) {}
 
   /**
    * How the new files compare with the files of a director.

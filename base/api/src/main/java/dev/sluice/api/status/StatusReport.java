@@ -217,6 +217,9 @@ public record StatusReport(
    * @param lateMedianMicros the median delay of a timer in microseconds, accurate to a factor of
    *     two
    * @param unmatched the number of packets that belong to no instance
+   * @param lateRecentMicros the worst delay of the last five minutes
+   * @param delay the last long delay and its likely cause, as a sentence; null without one
+   * @param memory how much of the daemon is locked in memory; null if that is not known
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record VrrpLoop(
@@ -225,7 +228,10 @@ public record StatusReport(
       long lateMedianMicros,
       long lateP99Micros,
       long lateWorstMicros,
-      Map<String, Long> unmatched) {}
+      Map<String, Long> unmatched,
+      long lateRecentMicros,
+      @Nullable String delay,
+      @Nullable MemoryProtection memory) {}
 
   /** A VRRP sync group: instances that change their state together. */
   @Json(naming = Json.Naming.LowerUnderscore)

@@ -69,7 +69,7 @@ public record Why(
    *
    * @param name the kind of factor, such as {@code fault}, {@code start}, {@code switchover},
    *     {@code priority}, {@code election}, {@code preempt}, {@code preempt_delay}, {@code
-   *     sync_group}, {@code timer} or {@code copies}
+   *     sync_group}, {@code timer}, {@code copies} or {@code late}
    * @param decides whether this factor determines the state
    * @param remedy how to fix it; null if there is no fix
    */
@@ -83,7 +83,7 @@ public record Why(
 
   /** Explains the state of one instance in a status report. */
   public static Why of(StatusReport report, VrrpReport i) {
-    return of(i, report.vrrp(), report.syncGroups(), report.signs());
+    return of(i, report.vrrp(), report.syncGroups(), report.signs(), report.vrrpLoop().delay());
   }
 
   /**
@@ -92,10 +92,18 @@ public record Why(
    * @param all all instances of this director
    * @param signs all symptoms that clients are not served; those of the instance's addresses are
    *     selected
+   * @param delay the sentence about the daemon's last long delay, or null
    */
   public static Why of(
-      VrrpReport i, List<VrrpReport> all, List<SyncGroup> groups, List<Symptom> signs) {
+      VrrpReport i,
+      List<VrrpReport> all,
+      List<SyncGroup> groups,
+      List<Symptom> signs,
+      @Nullable String delay) {
     var chain = new Chain(i, all, groups);
+    if (delay != null) {
+      chain.add("late", false, delay);
+    }
     return new Why(
         i.name(),
         i.state(),

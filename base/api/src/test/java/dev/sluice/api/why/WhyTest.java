@@ -104,7 +104,7 @@ class WhyTest {
                   StatusReport.Plane.class, PlaneType.NONE, "none", false, List.of(), Map.of()),
               List.of(),
               List.of(),
-              new StatusReport.VrrpLoop(true, 0, 0, 0, 0, Map.of()),
+              new StatusReport.VrrpLoop(true, 0, 0, 0, 0, Map.of(), 0, null, null),
               List.of(),
               Map.of(),
               List.of(),

@@ -1,5 +1,6 @@
 package dev.sluice.config.read;
 
+import dev.sluice.config.Confinement;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.address.FloatingAddress;
@@ -163,6 +164,17 @@ public final class ConfigurationLoader {
       config.announce.lint(configuration, context.diagnostics());
     }
     SiteLint.run(config, configuration, context.diagnostics());
+    context.environment().confinement().stream()
+        .flatMap(rights -> rights.faults(configuration).stream())
+        .forEach(fault ->
+            context
+                .diagnostics()
+                .refused(
+                    null,
+                    Confinement.NEEDS_ROOT,
+                    fault.fact(),
+                    "the daemon runs without root",
+                    fault.remedy()));
     return new Loaded(
         configuration, ParsedServiceCache.of(config), IpvsLint.of(config, configuration));
   }

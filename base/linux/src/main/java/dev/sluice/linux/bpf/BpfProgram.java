@@ -2,9 +2,14 @@ package dev.sluice.linux.bpf;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
+import dev.sluice.linux.CFunction;
 import dev.sluice.linux.Errno;
+import dev.sluice.linux.Sys;
+import dev.sluice.linux.ThreadBuffers;
 import dev.sluice.linux.netlink.RtnetlinkClient;
 import java.lang.foreign.MemorySegment;
+import java.util.HashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,6 +18,12 @@ import org.jspecify.annotations.Nullable;
  * #testRun}. This object owns its file descriptor, and may be used from several threads.
  */
 public final class BpfProgram implements AutoCloseable {
+  /** The programs that this process has open. Reopening one by its ID needs CAP_SYS_ADMIN. */
+  private static final Set<BpfProgram> OPEN = new HashSet<>();
+
+  private static final CFunction FCNTL = Sys.bind("fcntl");
+  private static final int F_DUPFD_CLOEXEC = 1030;
+
   private final int fd;
   private final ProgramInfo info;
 
@@ -46,15 +57,20 @@ public final class BpfProgram implements AutoCloseable {
   public static BpfProgram adopt(int fd) {
     try {
       MemorySegment i = BpfSyscall.info(fd, "read the description of a BPF program");
-      return new BpfProgram(
-          fd,
-          new ProgramInfo(
-              i.get(JAVA_INT, 0),
-              i.get(JAVA_INT, 4),
-              BpfSyscall.fixedString(i, 64, 16),
-              i.get(JAVA_INT, 20) / 8,
-              i.get(JAVA_INT, 216),
-              i.get(JAVA_INT, 16)));
+      var program =
+          new BpfProgram(
+              fd,
+              new ProgramInfo(
+                  i.get(JAVA_INT, 0),
+                  i.get(JAVA_INT, 4),
+                  BpfSyscall.fixedString(i, 64, 16),
+                  i.get(JAVA_INT, 20) / 8,
+                  i.get(JAVA_INT, 216),
+                  i.get(JAVA_INT, 16)));
+      synchronized (OPEN) {
+        OPEN.add(program);
+      }
+      return program;
     } catch (RuntimeException e) {
       BpfSyscall.close(fd);
       throw e;
@@ -80,10 +96,17 @@ public final class BpfProgram implements AutoCloseable {
 
   /**
    * Opens the program with this ID. Returns null if the program no longer exists, or if this
-   * process lacks CAP_SYS_ADMIN.
+   * process lacks CAP_SYS_ADMIN and has not opened the program in another way.
    */
   public static @Nullable BpfProgram byId(int id) {
     int fd = BpfSyscall.call().putInt(0, id).bpf(BpfSyscall.PROG_GET_FD_BY_ID);
+    synchronized (OPEN) {
+      for (BpfProgram open : OPEN) {
+        if (fd < 0 && open.info.id() == id) {
+          fd = FCNTL.call(ThreadBuffers.current().errno, open.fd, F_DUPFD_CLOEXEC, 0);
+        }
+      }
+    }
     return fd < 0 ? null : adopt(fd);
   }
 
@@ -144,6 +167,9 @@ public final class BpfProgram implements AutoCloseable {
   /** Closes the descriptor; a link or a pin keeps the program alive. */
   @Override
   public void close() {
+    synchronized (OPEN) {
+      OPEN.remove(this);
+    }
     BpfSyscall.close(fd);
   }
 }

@@ -112,8 +112,8 @@ final class BpfSyscall {
     if (errno == Errno.EPERM) {
       return new BpfException(
           attempt
-              + ": not permitted. Run as root, or with the capabilities CAP_BPF, CAP_NET_ADMIN,"
-              + " CAP_PERFMON and CAP_SYS_ADMIN (for pins)",
+              + ": not permitted. Run as root, or with the capabilities CAP_BPF, CAP_NET_ADMIN"
+              + " and CAP_PERFMON",
           cause);
     }
     if (errno == Errno.ENOSYS) {

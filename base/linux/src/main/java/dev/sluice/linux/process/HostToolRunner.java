@@ -1,9 +1,12 @@
 package dev.sluice.linux.process;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +37,24 @@ public final class HostToolRunner {
   /** Like {@link #lines(String...)}, but also returns null if the program prints more bytes. */
   public static @Nullable String output(List<String> command, int maxBytes) {
     return output(DEFAULT_TIMEOUT, command, maxBytes);
+  }
+
+  /** Starts a program that the configuration names, with the rights that a script would have. */
+  public static Process startAsScript(ProcessBuilder builder) throws IOException {
+    var start =
+        new FutureTask<>(() -> {
+          RootPrivileges.restore();
+          return builder.start();
+        });
+    Thread _ = Thread.ofPlatform().name("sluice-start").daemon().start(start);
+    try {
+      return start.get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof IOException cause ? cause : new IOException(e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException();
+    }
   }
 
   private static @Nullable String output(Duration timeout, List<String> command, int maxBytes) {

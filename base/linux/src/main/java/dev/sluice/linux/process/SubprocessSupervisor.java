@@ -19,9 +19,12 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.IntUnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +61,9 @@ final class SubprocessSupervisor {
    * scripts.
    */
   private static final int MAX_READS_PER_ITERATION = 16;
+
+  /** The shell's command that ends the daemon's protection from the OOM killer, if it has one. */
+  private static final Optional<String> OOM_RESET = oomReset();
 
   private static @Nullable SubprocessSupervisor sharedInstance;
 
@@ -213,12 +219,31 @@ final class SubprocessSupervisor {
   }
 
   private static List<String> command(Subprocess.Spec spec) throws IOException {
-    List<String> command = new ArrayList<>(Umask.launcher());
+    List<String> command = new ArrayList<>(preparation());
     command.addAll(List.of(launcher(spec), "--pdeathsig", spec.independent() ? "clear" : "KILL"));
     command.addAll(userSwitchOptions(spec));
     command.add("--");
     command.addAll(spec.command());
     return command;
+  }
+
+  /** Returns a command prefix for what posix_spawn(3) cannot set, which takes a shell. */
+  private static List<String> preparation() {
+    String steps =
+        Stream.concat(Umask.shellCommand().stream(), OOM_RESET.stream())
+            .collect(Collectors.joining("; "));
+    return steps.isEmpty() ? List.of() : List.of("/bin/sh", "-c", steps + "; exec \"$@\"", "sh");
+  }
+
+  private static Optional<String> oomReset() {
+    String file = "/proc/self/oom_score_adj";
+    try {
+      return Files.readString(Path.of(file)).startsWith("-")
+          ? Optional.of("echo 0 2>/dev/null >" + file)
+          : Optional.empty();
+    } catch (IOException _) {
+      return Optional.empty();
+    }
   }
 
   private static List<String> environment(Subprocess.Spec spec) {

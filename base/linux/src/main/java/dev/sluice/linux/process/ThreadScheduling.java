@@ -10,6 +10,7 @@ import dev.sluice.linux.Sys;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.ThreadBuffers;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
@@ -18,14 +19,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Tunes scheduling for latency-sensitive threads, such as those of VRRP and BFD: real-time
- * scheduling, nice values, CPU affinity, timer slack and locked memory. Most methods affect the
- * calling thread.
+ * scheduling, nice values, CPU affinity and timer slack. Most methods affect the calling thread.
  *
- * <p>If the kernel denies a setting, because CAP_SYS_NICE or CAP_IPC_LOCK is missing and no
- * resource limit permits it, the method returns false, and the caller continues with a warning.
+ * <p>If the kernel denies a setting, because CAP_SYS_NICE is missing and no resource limit permits
+ * it, the method returns false, and the caller continues with a warning.
  */
 public final class ThreadScheduling {
   private static final int SCHED_RR = 2;
@@ -36,9 +37,6 @@ public final class ThreadScheduling {
   private static final int PRIO_PROCESS = 0;
   private static final int LOWEST_NICE = -20;
   private static final int PR_SET_TIMERSLACK = 29;
-  private static final int MCL_CURRENT = 1;
-  private static final int MCL_FUTURE = 2;
-  private static final int MCL_ONFAULT = 4;
 
   /** {@code struct sched_param}. */
   public static final StructLayout SCHED_PARAM =
@@ -48,8 +46,6 @@ public final class ThreadScheduling {
   private static final CFunction SETPRIORITY = Sys.bind("setpriority");
   private static final CFunction GETPRIORITY = Sys.bind("getpriority");
   private static final CFunction PRCTL = Sys.bind("prctl");
-  private static final CFunction MLOCKALL = Sys.bind("mlockall");
-  private static final CFunction MUNLOCKALL = Sys.bind("munlockall");
   private static final CFunction SETAFFINITY = Sys.bind("sched_setaffinity");
   private static final CFunction GETAFFINITY = Sys.bind("sched_getaffinity");
 
@@ -151,20 +147,23 @@ public final class ThreadScheduling {
    * @return false if this is not permitted, or if there are no such threads
    */
   public static boolean prioritizeJvmThreads(int priority) {
-    boolean done = false;
-    try (var tasks = Files.newDirectoryStream(Path.of("/proc/self/task"))) {
-      for (Path task : tasks) {
-        String name = threadName(task);
-        if (name.equals("VM Thread") || name.startsWith("GC Thread#")) {
-          if (!roundRobin(Integer.parseInt(task.getFileName().toString()), priority)) {
-            return false;
-          }
-          done = true;
-        }
-      }
-      return done;
-    } catch (IOException | SyscallException e) {
+    List<Path> threads = pausingThreads();
+    try {
+      return !threads.isEmpty()
+          && threads.stream()
+              .allMatch(
+                  task -> roundRobin(Integer.parseInt(task.getFileName().toString()), priority));
+    } catch (SyscallException e) {
       return false;
+    }
+  }
+
+  /** Returns the folders in /proc of the JVM's threads that work while all others are paused. */
+  static List<Path> pausingThreads() {
+    try (Stream<Path> tasks = Files.list(Path.of("/proc/self/task"))) {
+      return tasks.filter(task -> threadName(task).matches("VM Thread|GC Thread#.*")).toList();
+    } catch (IOException | UncheckedIOException e) {
+      return List.of();
     }
   }
 
@@ -233,29 +232,5 @@ public final class ThreadScheduling {
     Sys.CallState errno = ThreadBuffers.current().errno;
     int result = PRCTL.call(errno, PR_SET_TIMERSLACK, nanos);
     long _ = errno.orThrow(result, "prctl", "set the timer slack to " + nanos + " ns");
-  }
-
-  /**
-   * Keeps the process's memory from being swapped out. Each page is locked only when it is first
-   * used, because a JVM reserves far more memory than it uses.
-   *
-   * @return false if this is not permitted
-   */
-  public static boolean lockMemory() {
-    Sys.CallState errno = ThreadBuffers.current().errno;
-    int result = MLOCKALL.call(errno, MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT);
-    if (result == 0) {
-      return true;
-    }
-    return switch (errno.errno()) {
-      case Errno.EPERM, Errno.ENOMEM -> false;
-      default -> throw new SyscallException("mlockall", errno.errno(), "lock memory");
-    };
-  }
-
-  /** Reverses {@link #lockMemory}. */
-  public static void unlockMemory() {
-    Sys.CallState errno = ThreadBuffers.current().errno;
-    long _ = errno.orThrow(MUNLOCKALL.call(errno), "munlockall", "unlock memory");
   }
 }

@@ -2,7 +2,7 @@ package dev.sluice.linux.process;
 
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -44,14 +44,8 @@ public final class Umask {
     return PosixFilePermissions.fromString(new String(left));
   }
 
-  /**
-   * Returns a command prefix that applies the umask through a shell, because posix_spawn(3) cannot
-   * set it. The list is empty if no umask is configured.
-   */
-  static List<String> launcher() {
-    Integer bits = mask;
-    return bits == null
-        ? List.of()
-        : List.of("/bin/sh", "-c", "umask 0" + Integer.toOctalString(bits) + "; exec \"$@\"", "sh");
+  /** Returns the shell's command that sets the umask, if one is configured. */
+  static Optional<String> shellCommand() {
+    return Optional.ofNullable(mask).map(bits -> "umask 0" + Integer.toOctalString(bits));
   }
 }

@@ -103,7 +103,7 @@ final class InboundSyncRecords {
       return null;
     }
     recordsRequested = wanted;
-    return new SyncMessage.SyncRecordRequest(wanted ? channel : 0, 0);
+    return new SyncMessage.SyncRecordRequest(wanted ? channel : 0, 0, /* lossless= */ false);
   }
 
   void onLinkLost() {

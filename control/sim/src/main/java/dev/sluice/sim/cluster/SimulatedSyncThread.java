@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * To save simulation time, a scan runs only if it could find something or a heartbeat is due.
  */
 final class SimulatedSyncThread implements SyncLinkEnvironment {
-  private static final long SCAN_INTERVAL_NANOS = SyncTiming.scanInterval(0);
+  private static final long SCAN_INTERVAL_NANOS = SyncTiming.scanInterval(0, /* recorded= */ false);
 
   final SimulatedThread thread;
   final SimulatedDaemon daemon;

@@ -122,7 +122,10 @@ public final class FrameReader {
               readOptionalCount(body),
               readOptionalGap(body));
       case FrameFormat.SYNC_RECORD_REQUEST ->
-          new SyncMessage.SyncRecordRequest(requireBytes(type, body, 16).getLong(), body.getLong());
+          new SyncMessage.SyncRecordRequest(
+              requireBytes(type, body, 16).getLong(),
+              body.getLong(),
+              body.hasRemaining() && body.get() == 1);
       case FrameFormat.WALL_CLOCK ->
           new SyncMessage.WallClock(requireBytes(type, body, 8).getLong());
       case FrameFormat.CLOCK -> new SyncMessage.Clock(requireBytes(type, body, 8).getLong());

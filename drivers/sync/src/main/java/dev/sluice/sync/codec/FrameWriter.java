@@ -79,8 +79,11 @@ public final class FrameWriter {
           frame.putLong(overflowCount).put((byte) FrameFormat.GAPS.indexOf(gap));
         }
       }
-      case SyncMessage.SyncRecordRequest(long channel, long nanos) ->
-          beginFrame(FrameFormat.SYNC_RECORD_REQUEST, 16).putLong(channel).putLong(nanos);
+      case SyncMessage.SyncRecordRequest(long channel, long nanos, boolean lossless) ->
+          beginFrame(FrameFormat.SYNC_RECORD_REQUEST, 17)
+              .putLong(channel)
+              .putLong(nanos)
+              .put((byte) (lossless ? 1 : 0));
       case SyncMessage.WallClock(long millis) ->
           beginFrame(FrameFormat.WALL_CLOCK, 8).putLong(millis);
       case SyncMessage.Clock(long nanos) -> beginFrame(FrameFormat.CLOCK, 8).putLong(nanos);

@@ -61,8 +61,9 @@ public sealed interface SyncMessage {
    *
    * @param channel the channel ID that the records must carry; 0 cancels the request
    * @param nanos the current time on the channel's clock
+   * @param lossless whether all recent records have arrived; older releases never say so
    */
-  record SyncRecordRequest(long channel, long nanos) implements SyncMessage {}
+  record SyncRecordRequest(long channel, long nanos, boolean lossless) implements SyncMessage {}
 
   /**
    * The heartbeat of a director that cannot take part in a round yet, usually because it has no

@@ -5,6 +5,8 @@ import dev.sluice.sync.machine.ConnectionStoreReader;
 import dev.sluice.sync.machine.ConnectionStoreReader.Scan;
 import dev.sluice.sync.machine.SyncTiming;
 import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -21,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>Without receivers, it sleeps.
- *   <li>While connections change, it scans about ten times a second.
+ *   <li>While connections change, it scans about ten times a second, or four times if sync records
+ *       report every new connection.
  *   <li>After some seconds without a change, it is idle: it only polls whether the table is quiet,
  *       and scans when a sender requests a scan for its heartbeat.
  * </ul>
@@ -31,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConnectionChangeScanner implements Runnable {
   private final ConnectionStoreReader reader;
+  private final BooleanSupplier mayRelyOnRecords;
   private final Runnable onIteration;
   private final Consumer<RuntimeException> onFailure;
 
@@ -40,7 +44,10 @@ final class ConnectionChangeScanner implements Runnable {
   private final AtomicBoolean scanRequested = new AtomicBoolean();
   private volatile long lastActiveNanos = System.nanoTime();
   private volatile long lastWokenNanos = lastActiveNanos;
-  private int receiverCount;
+
+  /** For the link of each receiver, whether it gets all sync records. */
+  private final Map<Object, Boolean> receivers = new HashMap<>();
+
   private volatile boolean closed;
 
   private @Nullable Scan lastScan;
@@ -48,13 +55,18 @@ final class ConnectionChangeScanner implements Runnable {
   /**
    * Creates a scanner, which does nothing until it is run.
    *
+   * @param mayRelyOnRecords whether all services have sync records, and nobody waits for a scan
    * @param onIteration called on the scanner thread several times a second
    * @param onFailure receives the exception of a failed scan
    */
   ConnectionChangeScanner(
-      ConnectionStoreReader reader, Runnable onIteration, Consumer<RuntimeException> onFailure) {
+      ConnectionStoreReader reader,
+      BooleanSupplier mayRelyOnRecords,
+      Runnable onIteration,
+      Consumer<RuntimeException> onFailure) {
     this.onFailure = onFailure;
     this.reader = reader;
+    this.mayRelyOnRecords = mayRelyOnRecords;
     this.onIteration = onIteration;
   }
 
@@ -73,10 +85,10 @@ final class ConnectionChangeScanner implements Runnable {
   }
 
   /** Registers a receiver. Returns the number of the last scan, or 0 if there was none. */
-  long addReceiver() {
+  long addReceiver(Object link) {
     lock.lock();
     try {
-      receiverCount++;
+      receivers.put(link, false);
       lastActiveNanos = System.nanoTime();
       scannerWakeup.signal();
       return lastScan == null ? 0 : lastScan.number();
@@ -85,10 +97,19 @@ final class ConnectionChangeScanner implements Runnable {
     }
   }
 
-  void removeReceiver() {
+  void setLossless(Object link, boolean lossless) {
     lock.lock();
     try {
-      receiverCount--;
+      receivers.replace(link, lossless);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  void removeReceiver(Object link) {
+    lock.lock();
+    try {
+      receivers.remove(link);
     } finally {
       lock.unlock();
     }
@@ -179,9 +200,9 @@ final class ConnectionChangeScanner implements Runnable {
         onIteration.run();
         long startNanos = System.nanoTime();
         Scan scan = scanIfNeeded();
-        long interval = SyncTiming.scanInterval(System.nanoTime() - startNanos);
-        watch.dueAt(startNanos + interval);
-        publishAndSleep(scan, startNanos, interval);
+        long durationNanos = System.nanoTime() - startNanos;
+        watch.dueAt(startNanos + SyncTiming.IDLE_POLL_INTERVAL_NANOS);
+        publishAndSleep(scan, startNanos, durationNanos);
         watch.idle();
       }
     } catch (InterruptedException e) {
@@ -192,7 +213,7 @@ final class ConnectionChangeScanner implements Runnable {
   private boolean awaitReceivers() throws InterruptedException {
     lock.lock();
     try {
-      while (receiverCount == 0 && !closed) {
+      while (receivers.isEmpty() && !closed) {
         scannerWakeup.await();
       }
       return !closed;
@@ -202,7 +223,7 @@ final class ConnectionChangeScanner implements Runnable {
   }
 
   /** Publishes a scan to the senders, and sleeps until the next iteration is due. */
-  private void publishAndSleep(@Nullable Scan scan, long startNanos, long activeIntervalNanos)
+  private void publishAndSleep(@Nullable Scan scan, long startNanos, long durationNanos)
       throws InterruptedException {
     lock.lock();
     try {
@@ -211,6 +232,8 @@ final class ConnectionChangeScanner implements Runnable {
         senderWakeup.signalAll();
       }
       while (!closed && !(isIdle() && scanRequested.get())) {
+        boolean recorded = !receivers.containsValue(false) && mayRelyOnRecords.getAsBoolean();
+        long activeIntervalNanos = SyncTiming.scanInterval(durationNanos, recorded);
         long remainingNanos =
             startNanos
                 + (isIdle() ? SyncTiming.IDLE_POLL_INTERVAL_NANOS : activeIntervalNanos)

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>The threads run in the network namespace of the thread that calls {@link #apply}. The methods
- * are thread-safe, and none of them waits for these threads.
+ * are thread-safe, and only {@link #prepareTakeover} waits for one of these threads.
  */
 public final class SyncDriver implements AutoCloseable {
   private final ConnectionTableAccess access;
@@ -239,6 +239,15 @@ public final class SyncDriver implements AutoCloseable {
     Running current = running;
     if (current != null) {
       current.context.scanner.wakeSenders();
+    }
+  }
+
+  /** Imports the sync records that are waiting. It waits for that, but only for milliseconds. */
+  public void prepareTakeover() {
+    Running current = running;
+    SyncRecordListener listener = current == null ? null : current.context.listener;
+    if (listener != null) {
+      listener.importNow();
     }
   }
 

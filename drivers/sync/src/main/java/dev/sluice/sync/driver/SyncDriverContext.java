@@ -86,7 +86,12 @@ final class SyncDriverContext implements SyncLinkEnvironment {
     this.refusals = new RefusedHandshakeReporter(events);
     this.receivers = new ConnectedReceivers<>(this);
     this.reader = new ConnectionStoreReader(access::store, System::nanoTime);
-    this.scanner = new ConnectionChangeScanner(reader, this::closeStalledLinks, this::reportBug);
+    this.scanner =
+        new ConnectionChangeScanner(
+            reader,
+            () -> access.hasOnlyTcp() && !isUrgent(),
+            this::closeStalledLinks,
+            this::reportBug);
   }
 
   @Override

@@ -22,6 +22,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -61,7 +63,15 @@ final class SyncRecordListener {
    * The delay after an iteration, unless records are urgent. It lets records accumulate, because
    * one wake-up costs as much as many records.
    */
-  private static final long BATCHING_DELAY_NANOS = 50_000_000;
+  private static final long MAX_BATCHING_DELAY_NANOS = 250_000_000;
+
+  private static final long MIN_BATCHING_DELAY_NANOS = 50_000_000;
+
+  /** The delay shrinks so that about this many records wait, which a takeover imports in time. */
+  private static final int MAX_WAITING_RECORDS = 1_000;
+
+  /** How long a takeover may wait for the import. The plane's own wait covers what comes later. */
+  private static final long IMPORT_TIMEOUT_NANOS = 10_000_000;
 
   /** The lowest real-time priority, so that VRRP and BFD take precedence. */
   private static final int REAL_TIME_PRIORITY = 1;
@@ -75,6 +85,13 @@ final class SyncRecordListener {
   private volatile List<SyncReceiverTask> peers = List.of();
   private volatile Map<InetAddress, SyncRecordState> states = Map.of();
   private @Nullable DatagramBatch datagrams;
+
+  /** The listener's thread while it lets records accumulate, and otherwise null. */
+  private volatile @Nullable Thread batching;
+
+  private volatile long takeoverNanos = System.nanoTime();
+  private long batchingDelayNanos = MAX_BATCHING_DELAY_NANOS;
+  private long recordsSinceDelay;
 
   /**
    * Starts the listener's thread.
@@ -97,6 +114,25 @@ final class SyncRecordListener {
   /** Schedules an immediate update, because the recipients or the keys have changed. */
   void wake() {
     loop.execute(this::tick);
+  }
+
+  /** Ends the batching delay, and waits briefly until the accumulated records are imported. */
+  void importNow() {
+    takeoverNanos = System.nanoTime();
+    Thread parked = batching;
+    if (parked != null) {
+      var imported = new CountDownLatch(1);
+      loop.execute(() -> {
+        receive();
+        imported.countDown();
+      });
+      LockSupport.unpark(parked);
+      try {
+        boolean _ = imported.await(IMPORT_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
+      } catch (InterruptedException _) {
+        Thread.currentThread().interrupt();
+      }
+    }
   }
 
   /** Returns the state of each peer whose records do not arrive properly. */
@@ -180,27 +216,46 @@ final class SyncRecordListener {
   }
 
   private void receive() {
+    if (drain()) {
+      LockSupport.parkNanos(MAX_ITERATION_NANOS);
+    } else if (recordsSinceDelay > 0) {
+      delay();
+    }
+  }
+
+  private void delay() {
+    batchingDelayNanos =
+        Math.clamp(
+            batchingDelayNanos * MAX_WAITING_RECORDS / recordsSinceDelay,
+            MIN_BATCHING_DELAY_NANOS,
+            MAX_BATCHING_DELAY_NANOS);
+    recordsSinceDelay = 0;
+    // This comes first, so that a takeover either sees the delay or prevents it.
+    batching = Thread.currentThread();
+    if (System.nanoTime() - takeoverNanos > SyncTiming.IDLE_DELAY_NANOS && !context.isUrgent()) {
+      LockSupport.parkNanos(batchingDelayNanos);
+    }
+    batching = null;
+  }
+
+  /** Imports records for the time of one iteration. Returns whether more are waiting. */
+  private boolean drain() {
     long startNanos = System.nanoTime();
     DatagramBatch batch = Objects.requireNonNull(datagrams);
-    boolean inserted = false;
     boolean more;
     do {
       more = false;
       for (UdpSocket socket : sockets.values()) {
         int count = socket.receive(batch);
-        inserted |= insertBatch(batch, count);
+        recordsSinceDelay += insertBatch(batch, count);
         more |= count == batch.capacity();
       }
     } while (more && System.nanoTime() - startNanos < MAX_ITERATION_NANOS);
-    if (more) {
-      LockSupport.parkNanos(MAX_ITERATION_NANOS);
-    } else if (inserted && !context.isUrgent()) {
-      LockSupport.parkNanos(BATCHING_DELAY_NANOS);
-    }
+    return more;
   }
 
-  /** Inserts the connections of the valid datagrams in a batch. Returns whether there were any. */
-  private boolean insertBatch(DatagramBatch batch, int count) {
+  /** Inserts the connections of the valid datagrams in a batch. Returns their number. */
+  private int insertBatch(DatagramBatch batch, int count) {
     List<SyncedConnection> accepted = new ArrayList<>();
     long readNanos = System.nanoTime();
     for (int i = 0; i < count; i++) {
@@ -212,7 +267,7 @@ final class SyncRecordListener {
     if (!accepted.isEmpty()) {
       context.access.insertSyncRecords(accepted, readNanos);
     }
-    return !accepted.isEmpty();
+    return accepted.size();
   }
 
   private @Nullable SyncedConnection decodeAndVerify(ByteBuffer datagram, long readNanos) {

@@ -96,7 +96,7 @@ final class SyncSenderTask implements Runnable {
 
   private void serve(PeerLink link, SendingLink sending, long incarnationId)
       throws IOException, InterruptedException {
-    long lastScan = context.scanner.addReceiver();
+    long lastScan = context.scanner.addReceiver(link);
     try {
       sending.start(lastScan);
       while (true) {
@@ -110,12 +110,13 @@ final class SyncSenderTask implements Runnable {
           SyncMessage message = readFromReceiver(link);
           if (message instanceof SyncMessage.SyncRecordRequest request) {
             onSyncRecordRequest(link, incarnationId, request);
+            context.scanner.setLossless(link, request.lossless());
           }
           sending.onMessage(message);
         }
       }
     } finally {
-      context.scanner.removeReceiver();
+      context.scanner.removeReceiver(link);
     }
   }
 

@@ -36,6 +36,9 @@ public final class SyncRecordChannel {
    */
   static final long SILENCE_TIMEOUT_NANOS = 5 * SECOND_NANOS;
 
+  /** A longer silence means that a probe is missing. */
+  private static final long MAX_PROBE_GAP_NANOS = 3 * SECOND_NANOS / 2;
+
   /**
    * A handshake that began up to this long before the peer's last round may have been completed
    * after that round.
@@ -131,7 +134,9 @@ public final class SyncRecordChannel {
     }
     requestingSince = !wanted ? NEVER : requesting ? requestingSince : now;
     lastRequestAt = now;
-    return new SyncMessage.SyncRecordRequest(wanted ? id : 0, now);
+    boolean lossless =
+        wanted && !paused && now - lastRecordAt <= MAX_PROBE_GAP_NANOS && !loss.hasLostAny(now);
+    return new SyncMessage.SyncRecordRequest(wanted ? id : 0, now, lossless);
   }
 
   /** Called when the sync link to the peer has ended. */

@@ -3,6 +3,7 @@ package dev.sluice.sync.machine;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.stream.IntStream;
 
 /**
  * Detects sustained loss of one peer's sync records (UDP reports of new connections) from the gaps
@@ -72,6 +73,13 @@ final class SyncRecordLossTracker {
     lastByCpu.clear();
     Arrays.fill(received, 0);
     Arrays.fill(lost, 0);
+  }
+
+  /** Returns whether even one record was lost in the last ten seconds. */
+  boolean hasLostAny(long nowNanos) {
+    return IntStream.range(0, WINDOW_SECONDS)
+        .anyMatch(
+            slot -> nowNanos / SECOND_NANOS - seconds[slot] < WINDOW_SECONDS && lost[slot] > 0);
   }
 
   /** Returns whether records have kept getting lost in the last ten seconds. */

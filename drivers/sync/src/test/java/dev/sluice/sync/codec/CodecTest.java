@@ -78,7 +78,11 @@ class CodecTest {
         "00000011 01 736c6365 0001 0001 0102030405060708",
         new SyncMessage.Hello(1, 1, 0x0102030405060708L));
     same("00000011 02 0000000000000007 0000000000000009", new SyncMessage.Ack(7, 9));
-    same("00000011 33 0000000000000007 0000000000000009", new SyncMessage.SyncRecordRequest(7, 9));
+    same(
+        "00000012 33 0000000000000007 0000000000000009 01",
+        new SyncMessage.SyncRecordRequest(7, 9, true));
+    assertThat(read("00000011 33 0000000000000007 0000000000000009"))
+        .containsExactly(new SyncMessage.SyncRecordRequest(7, 9, false));
     same("00000009 46 0000000000000009", new SyncMessage.Clock(9));
     same(
         "0000001a 02 0000000000000007 0000000000000009 0000000000000005 02",

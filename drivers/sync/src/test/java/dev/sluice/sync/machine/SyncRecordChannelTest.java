@@ -182,13 +182,33 @@ class SyncRecordChannelTest {
   @Test
   void itAsksEachSecondAndWithdrawsOnce() {
     assertThat(channel.onRoundEnd(1, false, at(0))).isNull();
-    assertThat(channel.onRoundEnd(1, true, at(1))).isEqualTo(new SyncRecordRequest(7, SECOND));
+    assertThat(channel.onRoundEnd(1, true, at(1)))
+        .isEqualTo(new SyncRecordRequest(7, SECOND, false));
     assertThat(channel.onRoundEnd(1, true, at(1.5))).isNull();
-    assertThat(channel.onRoundEnd(1, true, at(2))).isEqualTo(new SyncRecordRequest(7, 2 * SECOND));
+    assertThat(channel.onRoundEnd(1, true, at(2)))
+        .isEqualTo(new SyncRecordRequest(7, 2 * SECOND, false));
     channel.onLinkLost(at(2.1));
     assertThat(channel.onRoundEnd(1, true, at(2.2))).as("on a new link").isNotNull();
     assertThat(requireNonNull(channel.onRoundEnd(1, false, at(2.3))).channel()).isZero();
     assertThat(channel.onRoundEnd(1, false, at(9))).isNull();
+  }
+
+  @Test
+  void theSenderMayRelyOnRecordsOnlyWhileNoneIsMissing() {
+    assertThat(isLossless(1)).as("before the first record").isFalse();
+    send(0, 1, 1.5);
+    assertThat(isLossless(2)).isTrue();
+    assertThat(isLossless(3.1)).as("a probe is overdue").isFalse();
+    send(0, 3, 4);
+    assertThat(isLossless(4.5)).as("number 2 is lost").isFalse();
+    send(0, 4, 14);
+    assertThat(isLossless(14.5)).isTrue();
+    var _ = accept(record(PAUSED, 15), 15);
+    assertThat(isLossless(15.6)).as("paused").isFalse();
+  }
+
+  private boolean isLossless(double now) {
+    return requireNonNull(channel.onRoundEnd(1, true, at(now))).lossless();
   }
 
   @Test

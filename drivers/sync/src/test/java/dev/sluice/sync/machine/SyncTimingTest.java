@@ -9,10 +9,11 @@ class SyncTimingTest {
 
   @Test
   void scansUseNoMoreThanATenthOfACpuWhileUpdatesArriveInTime() {
-    assertThat(SyncTiming.scanInterval(0)).isEqualTo(100 * MILLI);
-    assertThat(SyncTiming.scanInterval(10 * MILLI)).isEqualTo(100 * MILLI);
-    assertThat(SyncTiming.scanInterval(20 * MILLI)).isEqualTo(200 * MILLI);
-    assertThat(SyncTiming.scanInterval(90 * MILLI)).isEqualTo(250 * MILLI);
+    assertThat(SyncTiming.scanInterval(0, true)).isEqualTo(250 * MILLI);
+    assertThat(SyncTiming.scanInterval(0, false)).isEqualTo(100 * MILLI);
+    assertThat(SyncTiming.scanInterval(10 * MILLI, false)).isEqualTo(100 * MILLI);
+    assertThat(SyncTiming.scanInterval(20 * MILLI, false)).isEqualTo(200 * MILLI);
+    assertThat(SyncTiming.scanInterval(90 * MILLI, false)).isEqualTo(250 * MILLI);
   }
 
   @Test

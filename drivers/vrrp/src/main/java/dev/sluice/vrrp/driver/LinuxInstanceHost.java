@@ -235,6 +235,7 @@ final class LinuxInstanceHost implements InstanceHost<RunningInstance> {
   @Override
   public void onTimerFired(long lateNanos) {
     engine.timerLatency.add(lateNanos);
+    engine.recentDelays.add(Math.max(0, lateNanos), nowNanos());
   }
 
   @Override

@@ -21,7 +21,6 @@ final class ThreadPriority {
   private static final int DEFAULT_RT_PRIORITY = 10;
 
   private boolean priorityChanged;
-  private boolean memoryLocked;
 
   /**
    * The CPUs that the thread had before {@code vrrp_cpu_affinity}, or empty if it still has them.
@@ -29,13 +28,12 @@ final class ThreadPriority {
   private List<Integer> originalCpus = List.of();
 
   /**
-   * Applies the configured real-time priority ({@code vrrp_rt_priority}), memory locking ({@code
-   * vrrp_no_swap}) and CPU affinity, and reverts those that are no longer configured.
+   * Applies the configured real-time priority ({@code vrrp_rt_priority}) and CPU affinity, and
+   * reverts those that are no longer configured.
    */
   void apply(ChildProcess settings, VrrpListener listener) {
     try {
       applyPriority(settings.realTime(), listener);
-      applyMemoryLock(settings.noSwap(), listener);
       applyAffinity(settings.cpus());
     } catch (SyscallException e) {
       listener.on(new VrrpEvent.Warning("", String.valueOf(e.getMessage())));
@@ -54,17 +52,6 @@ final class ThreadPriority {
       priorityChanged = true;
     } else {
       warnNoEffect("vrrp_rt_priority", "CAP_SYS_NICE", listener);
-    }
-  }
-
-  private void applyMemoryLock(boolean lock, VrrpListener listener) {
-    if (lock && ThreadScheduling.lockMemory()) {
-      memoryLocked = true;
-    } else if (lock) {
-      warnNoEffect("vrrp_no_swap", "CAP_IPC_LOCK", listener);
-    } else if (memoryLocked) {
-      ThreadScheduling.unlockMemory();
-      memoryLocked = false;
     }
   }
 

@@ -37,7 +37,13 @@ final class TimerLatencyHistogram {
     return maxNanos;
   }
 
-  VrrpSnapshot.Lateness snapshot() {
-    return new VrrpSnapshot.Lateness(count, percentileNanos(0.5), percentileNanos(0.99), maxNanos);
+  VrrpSnapshot.Lateness snapshot(RecentDelays recent, long nowNanos) {
+    return new VrrpSnapshot.Lateness(
+        count,
+        percentileNanos(0.5),
+        percentileNanos(0.99),
+        maxNanos,
+        recent.maxNanos(nowNanos),
+        recent.explained());
   }
 }

@@ -6,6 +6,7 @@ import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.StopRetry;
 import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.linux.netlink.RtnetlinkClient;
+import dev.sluice.linux.process.ThreadDelays;
 import dev.sluice.linux.socket.PacketBuffer;
 import dev.sluice.linux.socket.PacketSocket;
 import dev.sluice.linux.state.StateFile;
@@ -116,6 +117,8 @@ final class VrrpEventLoop implements AutoCloseable {
   private final ArrayDeque<Runnable> afterFlush = new ArrayDeque<>();
 
   final TimerLatencyHistogram timerLatency = new TimerLatencyHistogram();
+  private final ThreadDelays threadDelays = new ThreadDelays();
+  final RecentDelays recentDelays;
   private boolean realTime;
 
   /** The file that lets the next daemon resume as MASTER after a kill, or null if there is none. */
@@ -147,6 +150,7 @@ final class VrrpEventLoop implements AutoCloseable {
     this.router = lifecycle.router();
     this.instances = lifecycle.instances();
     this.startedNanos = loop.nowNanos();
+    this.recentDelays = new RecentDelays(threadDelays::read, startedNanos);
     List<AutoCloseable> opened = new ArrayList<>();
     try {
       networkMonitor = new NetworkMonitor(this);
@@ -234,6 +238,7 @@ final class VrrpEventLoop implements AutoCloseable {
   /** Raises the thread's priority. The VRRP thread calls this first. */
   void onThreadStart() {
     realTime = ThreadPriority.tryEnableRealTime(listener);
+    threadDelays.attach();
   }
 
   // --- inputs -----------------------------------------------------------------------------------
@@ -425,6 +430,7 @@ final class VrrpEventLoop implements AutoCloseable {
   void flushAndRearm() {
     long now = loop.nowNanos();
     kernelObjects.flush(now);
+    recentDelays.sample(now);
     networkMonitor.scheduleUntrackedCheck();
     long cleanUpDeadline = VrrpTimers.NONE;
     if (!kernelObjects.hasPendingChanges()) {
@@ -540,7 +546,7 @@ final class VrrpEventLoop implements AutoCloseable {
     linkStates.close();
     firewall.close(stopRetry);
     vmacs.close();
-    closeAll(List.of(networkMonitor, netlink, garpSocket));
+    closeAll(List.of(networkMonitor, netlink, garpSocket, threadDelays));
     arena.close();
     if (lastAdverts != null) {
       lastAdverts.close();

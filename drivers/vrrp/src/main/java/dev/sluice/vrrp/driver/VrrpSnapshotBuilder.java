@@ -44,7 +44,7 @@ final class VrrpSnapshotBuilder {
         engine.trackerStates.scripts(),
         realTime,
         engine.advertTransport.unmatchedCounters(),
-        engine.timerLatency.snapshot(),
+        engine.timerLatency.snapshot(engine.recentDelays, engine.loop.nowNanos()),
         engine.kernelObjects.missingObjects());
   }
 

@@ -170,7 +170,7 @@ final class GlobalDefsDumpSection {
 
   private static void priority(String who, ChildProcess p, DumpTextBuilder out) {
     out.topLevel(who + " process priority = " + p.nice());
-    out.topLevel(who + " don't swap = " + p.noSwap());
+    out.topLevel(who + " don't swap = " + Boolean.TRUE.equals(p.noSwap()));
     out.topLevel(who + " realtime priority = " + p.realTime());
     out.topLevel(who + " realtime limit = " + p.realTimeLimitMicros());
   }

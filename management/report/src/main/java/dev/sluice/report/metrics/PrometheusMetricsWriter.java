@@ -70,6 +70,9 @@ public final class PrometheusMetricsWriter {
     var metrics = new PrometheusMetricsWriter(text);
     metrics.daemon(report);
     metrics.vrrp(report.vrrp());
+    metrics
+        .gauge("vrrp_lateness_seconds", "Worst delay of an advert or takeover in five minutes.")
+        .add(report.vrrpLoop().lateRecentMicros() / 1e6);
     metrics.scripts(
         report.scripts().stream().filter(s -> s.result() != ScriptResult.RUNNING).toList());
     metrics.bfd(report);

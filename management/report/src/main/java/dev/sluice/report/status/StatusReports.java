@@ -4,6 +4,7 @@ import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
+import dev.sluice.api.status.MemoryProtection;
 import dev.sluice.api.status.ServiceProblemFormatter;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.api.status.SourceReport;
@@ -47,6 +48,7 @@ public final class StatusReports {
   private final BfdStateSource bfd;
   private final SyncStateSource sync;
   private final List<Problem> firewall;
+  private final @Nullable MemoryProtection memory;
   private final CoreExecutor core;
   private final ProblemHistory history;
 
@@ -58,6 +60,7 @@ public final class StatusReports {
       BfdStateSource bfd,
       SyncStateSource sync,
       List<Problem> firewall,
+      @Nullable MemoryProtection memory,
       CoreExecutor core,
       ProblemHistory history) {
     this.services = services;
@@ -66,6 +69,7 @@ public final class StatusReports {
     this.bfd = bfd;
     this.sync = sync;
     this.firewall = firewall;
+    this.memory = memory;
     this.core = core;
     this.history = history;
   }
@@ -142,7 +146,7 @@ public final class StatusReports {
             services.watch().localPorts().reports()),
         BfdReports.of(sessions),
         StatusReport.warningsOf(problems),
-        VrrpReports.loop(snapshot),
+        VrrpReports.loop(snapshot, memory),
         SymptomReports.of(splitBrains, symptoms, readings, formatter, names),
         BfdReports.counters(sessions.unmatched()),
         PeerReports.of(sync.snapshot(), services.view()),

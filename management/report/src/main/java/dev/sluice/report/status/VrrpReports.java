@@ -1,6 +1,7 @@
 package dev.sluice.report.status;
 
 import dev.sluice.api.status.InstanceState;
+import dev.sluice.api.status.MemoryProtection;
 import dev.sluice.api.status.ScriptResult;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.TrackerKind;
@@ -124,7 +125,7 @@ final class VrrpReports {
   }
 
   /** Returns how late the VRRP thread runs its timers. */
-  static StatusReport.VrrpLoop loop(VrrpSnapshot vrrp) {
+  static StatusReport.VrrpLoop loop(VrrpSnapshot vrrp, @Nullable MemoryProtection memory) {
     VrrpSnapshot.Lateness late = vrrp.lateness();
     return new StatusReport.VrrpLoop(
         vrrp.realTime(),
@@ -132,7 +133,20 @@ final class VrrpReports {
         TimeUnit.NANOSECONDS.toMicros(late.medianNanos()),
         TimeUnit.NANOSECONDS.toMicros(late.p99Nanos()),
         TimeUnit.NANOSECONDS.toMicros(late.maxNanos()),
-        counters(vrrp.unmatched()));
+        counters(vrrp.unmatched()),
+        TimeUnit.NANOSECONDS.toMicros(late.recentMaxNanos()),
+        delay(vrrp),
+        memory);
+  }
+
+  /** Returns the sentence about the last long delay of the VRRP thread, or null without one. */
+  static @Nullable String delay(VrrpSnapshot vrrp) {
+    VrrpSnapshot.Delay delay = vrrp.lateness().delay();
+    return delay == null
+        ? null
+        : "this daemon was %d ms late at %s; %s"
+            .formatted(
+                TimeUnit.NANOSECONDS.toMillis(delay.nanos()), since(delay.at()), delay.cause());
   }
 
   private static @Nullable String text(@Nullable InetAddress address) {

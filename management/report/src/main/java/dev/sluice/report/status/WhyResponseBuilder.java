@@ -89,7 +89,14 @@ public final class WhyResponseBuilder {
                     .flatMap(one -> WhyAnswer.instance("instance", one.instance(), all).stream())
                     .findFirst());
     if (instance.isPresent()) {
-      Why why = Why.of(instance.get(), all, VrrpReports.groups(snapshot), symptoms).with(floating);
+      Why why =
+          Why.of(
+                  instance.get(),
+                  all,
+                  VrrpReports.groups(snapshot),
+                  symptoms,
+                  VrrpReports.delay(snapshot))
+              .with(floating);
       return () -> why;
     }
     return switch (kind) {

@@ -62,7 +62,8 @@ public final class IpvsBench {
 
   private static String runGuest(BenchRun run) {
     String script = run.root().resolve("packaging/trial/kernel").toString();
-    var command = new ProcessBuilder(script, "--only", "count", "13").redirectErrorStream(true);
+    var command =
+        new ProcessBuilder(script, "--only", "count", "testing").redirectErrorStream(true);
     command.environment().put("SLUICE_COUNTED", run.launcher().toString());
     try {
       Process guest = command.start();
@@ -99,6 +100,22 @@ public final class IpvsBench {
     try (Table table = run.table("Sync datagrams per connection", "DR", "NAT")) {
       for (Row row : List.of(Row.IPVS_SYNC, Row.TC_SYNC, Row.XDP_SYNC)) {
         table.row(row.title, counts(row, "DR").datagrams(), counts(row, "NAT").datagrams());
+      }
+    }
+    printBreakEven(run);
+  }
+
+  /** Prints how many further packets make up for what sluice's daemons and sync cost more. */
+  private void printBreakEven(BenchRun run) {
+    long saved = counts(Row.IPVS_SYNC, "DR").request() - counts(Row.TC_SYNC, "DR").request();
+    try (Table table =
+        run.table("A whole pair", "More instructions a second", "Break-even, packets a second")) {
+      List<String> loads = List.of("idle", "1,000 connections a second");
+      for (int i = 0; i < loads.size(); i++) {
+        long peer = Long.parseLong(wordsAfter("whole keepalived").get(i));
+        long own = Long.parseLong(wordsAfter("whole sluice").get(i));
+        // The guest's idle time is off by a constant half percent, which the difference removes.
+        table.row(loads.get(i), own - peer, Math.max(0, own - peer) / saved);
       }
     }
   }

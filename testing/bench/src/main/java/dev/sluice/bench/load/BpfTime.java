@@ -64,7 +64,8 @@ final class BpfTime {
 
   private static long nanos(long id) {
     try (BpfProgram program = BpfProgram.byId((int) id)) {
-      return program == null
+      // This one runs inside the program that sends a record, whose time includes it.
+      return program == null || program.info().name().equals("sluice_record")
           ? 0
           : field(lines(Path.of("/proc/self/fdinfo/" + program.fd())), "run_time_ns").sum();
     }

@@ -59,11 +59,16 @@ public record GlobalDefs(
   /**
    * The scheduling settings of one of keepalived's child processes (VRRP, checker or BFD).
    *
+   * @param noSwap whether to lock the memory, or null if the file does not say
    * @param realTime the real-time priority, or 0 for normal scheduling
    * @param realTimeLimitMicros the limit on CPU time under real-time scheduling
    */
   public record ChildProcess(
-      int nice, boolean noSwap, int realTime, long realTimeLimitMicros, List<Integer> cpus) {
+      int nice,
+      @Nullable Boolean noSwap,
+      int realTime,
+      long realTimeLimitMicros,
+      List<Integer> cpus) {
     public ChildProcess {
       cpus = List.copyOf(cpus);
     }

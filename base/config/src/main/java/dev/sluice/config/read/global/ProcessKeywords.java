@@ -12,6 +12,7 @@ import dev.sluice.config.table.ValueTypes;
 import dev.sluice.config.text.ConfigToken;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -143,12 +144,13 @@ public final class ProcessKeywords {
               .noEffect()
               .meaning("Nice value of the " + name + " process" + why),
           KEYWORDS
-              .flag(name + "_no_swap")
+              .value(name + "_no_swap", hasEffect ? onUnlessOff() : ValueTypes.flag())
+              .defaultText(hasEffect ? "on, up to a limit" : "off")
               .withSupport(scheduling)
               .meaning(
                   "Keep the process in memory"
                       + (hasEffect
-                          ? ", so that swapping cannot delay adverts."
+                          ? ", however large it is, so that a lack of memory cannot delay adverts. Only sluice knows `off`."
                           : "; sluice is one process, so use vrrp_no_swap.")),
           KEYWORDS
               .value(name + "_rt_priority", new ClampedIntegerType(1, 99))
@@ -177,10 +179,17 @@ public final class ProcessKeywords {
                           : "; sluice is one process, so use systemd's CPUAffinity.")));
     }
 
+    /** keepalived ignores any word after the keyword, so other words are no error. */
+    private static ValueType<Boolean> onUnlessOff() {
+      return ValueTypes.map(
+          ValueTypes.optional(ValueTypes.text("off"), ""),
+          word -> !Set.of("off", "false", "no").contains(word));
+    }
+
     ChildProcess build(ParsedValues global) {
       return new ChildProcess(
           global.get(nice),
-          global.get(noSwap),
+          global.find(noSwap),
           global.get(realTime),
           global.get(limit),
           global.concat(cpus));

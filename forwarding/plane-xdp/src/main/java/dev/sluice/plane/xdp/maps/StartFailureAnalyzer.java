@@ -52,8 +52,7 @@ public final class StartFailureAnalyzer {
           case Errno.EPERM ->
               new Diagnosis(
                   "the daemon may not load its tables and programs",
-                  "run it as root, or with"
-                      + " CAP_BPF, CAP_NET_ADMIN, CAP_PERFMON and CAP_SYS_ADMIN");
+                  "run it as root, or with CAP_BPF, CAP_NET_ADMIN and CAP_PERFMON");
           case Errno.ENOMEM ->
               new Diagnosis(
                   "its tables take "

@@ -5,12 +5,12 @@ package dev.sluice.plane.xdp.sweep;
  * deletes the expired entries, and prolongs the <em>templates</em> (the entries that bind a client
  * to a server) of clients that have connections. It normally runs once per tick (second).
  *
- * <p>One tick is skipped for every 32,768 entries, up to 15 ticks, unless the table grows quickly.
+ * <p>One tick is skipped for every 8,192 entries, up to 15 ticks, unless the table grows quickly.
  * Waiting is safe, because the BPF programs ignore expired entries. {@link ConnectionTableSweep}
  * uses the throttle on the sweep thread.
  */
 final class SweepThrottle {
-  private static final int ENTRIES_PER_SKIPPED_TICK = 1 << 15;
+  private static final int ENTRIES_PER_SKIPPED_TICK = 1 << 13;
   private static final int MAX_SKIPPED_TICKS = 15;
 
   /**

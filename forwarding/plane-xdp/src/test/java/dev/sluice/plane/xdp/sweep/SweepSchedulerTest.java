@@ -63,8 +63,8 @@ class SweepSchedulerTest {
   @Test
   void aLargeTableIsSweptSeldomUnlessItGrows() {
     var pace = new SweepThrottle();
-    assertThat(SweepThrottle.ticksToSkip(30_000, 300)).isZero();
-    assertThat(SweepThrottle.ticksToSkip(100_000, 300)).isEqualTo(3);
+    assertThat(SweepThrottle.ticksToSkip(8_000, 300)).isZero();
+    assertThat(SweepThrottle.ticksToSkip(25_000, 300)).isEqualTo(3);
     assertThat(SweepThrottle.ticksToSkip(2_000_000, 10)).isEqualTo(3);
     pace.onSwept(SweepThrottle.ticksToSkip(2_000_000, 300), 2_000_000, 2_000_000);
     assertThat(pace.isDue(2_250_000)).isTrue();

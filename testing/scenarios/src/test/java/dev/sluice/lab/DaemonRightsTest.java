@@ -1,0 +1,105 @@
+package dev.sluice.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.scenarios.ConfigBlocks;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** What the daemon does with root's rights, and without them. */
+@Tag("netns")
+@ExtendWith(LabExtension.class)
+@Tag("rest")
+class DaemonRightsTest {
+  private static final String VIP = "10.90.0.100";
+
+  @Test
+  void itLocksItsMemoryUnlessToldNotToAndExplainsADelay(Lab lab) {
+    LabDirector director = LabDirector.of(host(lab), Requirements.sluice(), instance("")).start();
+    director.awaitMaster("web", VIP);
+    lab.await("the lock", () -> memory(director).equals("all"));
+    assertThat(processStatus(director)).containsPattern("VmLck:\\s+[1-9]");
+
+    director.process().signal("STOP");
+    // The length of the pause is what is tested.
+    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1500));
+    director.process().signal("CONT");
+    director.awaitOutput("why instance web", "ms late at");
+    assertThat(director.runCommand("metrics").out())
+        .containsPattern("sluice_vrrp_lateness_seconds [1-9]");
+
+    director.configure("global_defs {\n  vrrp_no_swap off\n}\n" + instance(""));
+    director.reload();
+    lab.await("the end of the lock", () -> memory(director).equals("off"));
+    assertThat(processStatus(director)).containsPattern("VmLck:\\s+0 kB");
+  }
+
+  @Test
+  void withoutRootItServesAnswersRootAndRefusesWhatNeedsMore(Lab lab) throws IOException {
+    Path folder = lab.folder("nobody");
+    Path seen = folder.resolve("seen");
+    String notify =
+        "notify_master \"/bin/sh -c 'grep CapPrm /proc/self/status >%s'\"".formatted(seen);
+    // The checkout may be in a private folder, which needs the last capability.
+    Path launcher =
+        Files.writeString(
+            folder.resolve("sluice"),
+            """
+            #!/bin/bash
+            [ "$1" = run ] || exec %1$s "$@"
+            rights=+net_admin,+net_raw,+dac_read_search
+            for word; do [ "${last:-}" != --runtime-dir ] || install -d -o nobody "$word"; last=$word; done
+            ulimit -l 64
+            exec setpriv --reuid=nobody --regid=65534 --clear-groups --inh-caps=$rights --ambient-caps=$rights %1$s "$@"
+            """
+                .formatted(Requirements.launcher()));
+    Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwxr-xr-x"));
+    Files.setPosixFilePermissions(
+        Files.createFile(seen), PosixFilePermissions.fromString("rw-rw-rw-"));
+    LabDirector director = LabDirector.sluice(host(lab), launcher, instance(notify)).start();
+    director.awaitMaster("web", VIP);
+
+    director.awaitOutput("status", "MASTER");
+    lab.await("the attempt to lock", () -> memory(director).equals("forbidden"));
+    assertThat(director.runCommand("doctor").out()).contains("locking is forbidden or limited");
+    lab.await("the script", () -> read(seen).contains("CapPrm"));
+    assertThat(read(seen)).matches("CapPrm:\\s+0+\\s*");
+
+    director.configure("global_defs {\n  notify_fifo /etc/events\n}\n" + instance(notify));
+    assertThat(director.runCommand("reload").err())
+        .contains("refused", "the FIFO /etc/events is not writable by nobody", "move it to");
+  }
+
+  private static LabHost host(Lab lab) {
+    return lab.segment("lan").join(lab.host("one"), "10.90.0.1/24");
+  }
+
+  private static String instance(String more) {
+    return ConfigBlocks.instance(100, "0.3", VIP + "/24", more);
+  }
+
+  private static String memory(LabDirector director) {
+    LenientJson memory = director.status().get("vrrp_loop").get("memory");
+    return memory.present() ? memory.text() : "";
+  }
+
+  private static String processStatus(LabDirector director) {
+    return read(Path.of("/proc/" + director.status().get("pid").number() + "/status"));
+  }
+
+  private static String read(Path file) {
+    try {
+      return Files.readString(file);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}
