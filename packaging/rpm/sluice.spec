@@ -45,6 +45,7 @@ fi
 %preun
 if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then
   systemctl disable --now sluice.service || :
+  /usr/lib/sluice/bin/confine clean || :
   # One that was killed left its addresses and its forwarding. Another, with nothing to do, removes them.
   if ls /run/sluice/adverts /sys/fs/bpf/sluice/* 2>/dev/null | grep -q .; then
     /usr/bin/sluice run -f /dev/null >/dev/null 2>&1 &

@@ -97,8 +97,9 @@ whole() {
   sleep 60
   idle=$(busy sleep 120)
   # Closed connections expire after two minutes, and the JVM has compiled by then.
-  play load DR "${vips[DR]}" 1000 130 && run=$((run + 1)) && loaded=$(busy play load DR "${vips[DR]}" 1000 40) ||
-    fail "$1: frames were lost or forwarded wrongly"
+  play load DR "${vips[DR]}" 1000 130 || fail "$1: frames were lost or forwarded wrongly"
+  run=$((run + 1))
+  loaded=$(busy play load DR "${vips[DR]}" 1000 40) || fail "$1: frames were lost or forwarded wrongly"
   run=$((run + 1))
   echo "  whole $1 $idle $loaded"
 }

@@ -10,6 +10,7 @@ import dev.sluice.linux.Capability;
 import dev.sluice.linux.UnixAccounts;
 import dev.sluice.linux.process.DaemonUser;
 import dev.sluice.linux.process.HostToolRunner;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -49,7 +50,8 @@ public record Confinement(String user, Predicate<Path> mounted) {
   public static @Nullable Confinement ofThisDaemon() {
     return UnixAccounts.effectiveUid() != 0
             && Capabilities.has(Capability.NET_ADMIN)
-            && !Capabilities.has(Capability.SYS_ADMIN)
+            && Stream.of(Capability.SYS_ADMIN, Capability.SYS_PTRACE, Capability.CHOWN)
+                .noneMatch(Capabilities::has)
         ? new Confinement(System.getProperty("user.name"), _ -> true)
         : null;
   }
@@ -155,7 +157,8 @@ public record Confinement(String user, Predicate<Path> mounted) {
         return;
       }
       path = Path.of(name.toString()).toAbsolutePath().normalize();
-    } catch (InvalidPathException _) {
+      path = Files.exists(path) && access != Access.REPLACE ? path.toRealPath() : path;
+    } catch (InvalidPathException | IOException _) {
       return; // The feature itself reports that.
     }
     boolean sandbox = user.equals(DaemonUser.NAME);
@@ -183,6 +186,9 @@ public record Confinement(String user, Predicate<Path> mounted) {
 
   /** A file that is certainly missing may still appear, and is not this class's concern. */
   private boolean permits(Access access, Path path) {
+    if (UnixAccounts.effectiveUid() != 0 && !user.equals(System.getProperty("user.name"))) {
+      return true; // Only root can find out what another user may do.
+    }
     try (var _ = DaemonUser.named(user)) {
       return switch (access) {
         case READ -> Files.notExists(path) || Files.isReadable(path);

@@ -22,13 +22,18 @@ public final class AvailableMemory {
     return bytes(Path.of("/proc"), Path.of("/sys/fs/cgroup"));
   }
 
-  /** Returns the machine's memory, whatever limit a cgroup sets. */
+  /** Returns the machine's memory, or a cgroup's limit if that is less. */
   public static long installedBytes() {
-    return readLong(Path.of("/proc/meminfo"), "MemTotal:", DEFAULT_BYTES >> 10) << 10;
+    return bytes(Path.of("/proc"), Path.of("/sys/fs/cgroup"), /* total= */ true);
   }
 
   static long bytes(Path proc, Path cgroups) {
-    long minBytes = readLong(proc.resolve("meminfo"), "MemAvailable:", DEFAULT_BYTES >> 10) << 10;
+    return bytes(proc, cgroups, /* total= */ false);
+  }
+
+  private static long bytes(Path proc, Path cgroups, boolean total) {
+    String key = total ? "MemTotal:" : "MemAvailable:";
+    long minBytes = readLong(proc.resolve("meminfo"), key, DEFAULT_BYTES >> 10) << 10;
     for (String line : lines(proc.resolve("self/cgroup"))) {
       String[] fields = line.split(":", 3);
       if (fields.length == 3 && (fields[1].isEmpty() || fields[1].equals("memory"))) {
@@ -39,9 +44,9 @@ public final class AvailableMemory {
             group = group.getParent()) {
           long available =
               fields[1].isEmpty()
-                  ? availableInCgroup(group, "memory.max", "memory.current", "")
+                  ? availableInCgroup(group, "memory.max", "memory.current", "", total)
                   : availableInCgroup(
-                      group, "memory.limit_in_bytes", "memory.usage_in_bytes", "total_");
+                      group, "memory.limit_in_bytes", "memory.usage_in_bytes", "total_", total);
           minBytes = Math.min(minBytes, available);
         }
       }
@@ -50,14 +55,14 @@ public final class AvailableMemory {
   }
 
   private static long availableInCgroup(
-      Path group, String limitFile, String usageFile, String statPrefix) {
+      Path group, String limitFile, String usageFile, String statPrefix, boolean total) {
     long limit = readLong(group.resolve(limitFile), "", Long.MAX_VALUE);
     Path stat = group.resolve("memory.stat");
     long used =
         readLong(group.resolve(usageFile), "", 0)
             - readLong(stat, statPrefix + "active_file ", 0)
             - readLong(stat, statPrefix + "inactive_file ", 0);
-    return Math.max(0, limit - Math.max(0, used));
+    return total ? limit : Math.max(0, limit - Math.max(0, used));
   }
 
   private static long readLong(Path file, String prefix, long otherwise) {

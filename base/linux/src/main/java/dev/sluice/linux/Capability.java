@@ -14,6 +14,7 @@ public enum Capability {
   NET_ADMIN(12),
   NET_RAW(13),
   IPC_LOCK(14),
+  SYS_PTRACE(19),
   SYS_ADMIN(21),
   SYS_NICE(23),
   SYS_RESOURCE(24),

@@ -48,7 +48,8 @@ class DaemonRightsTest {
     Path seen = folder.resolve("seen");
     String notify =
         "notify_master \"/bin/sh -c 'grep CapPrm /proc/self/status >%s'\"".formatted(seen);
-    // The checkout may be in a private folder, which needs the last capability.
+    // The lab's folders are private. That needs the last capability, and for access(2) the secure
+    // bit.
     Path launcher =
         Files.writeString(
             folder.resolve("sluice"),
@@ -58,10 +59,14 @@ class DaemonRightsTest {
             rights=+net_admin,+net_raw,+dac_read_search
             for word; do [ "${last:-}" != --runtime-dir ] || install -d -o nobody "$word"; last=$word; done
             ulimit -l 64
-            exec setpriv --reuid=nobody --regid=65534 --clear-groups --inh-caps=$rights --ambient-caps=$rights %1$s "$@"
+            exec setpriv --reuid=nobody --regid=65534 --clear-groups --securebits=+no_setuid_fixup \\
+              --inh-caps=$rights --ambient-caps=$rights %1$s "$@"
             """
                 .formatted(Requirements.launcher()));
     Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwxr-xr-x"));
+    // The script has no capability for the lab's folders.
+    Files.setPosixFilePermissions(
+        folder.resolveSibling(""), PosixFilePermissions.fromString("rwx--x--x"));
     Files.setPosixFilePermissions(
         Files.createFile(seen), PosixFilePermissions.fromString("rw-rw-rw-"));
     LabDirector director = LabDirector.sluice(host(lab), launcher, instance(notify)).start();

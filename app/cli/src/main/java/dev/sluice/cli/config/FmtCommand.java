@@ -80,7 +80,7 @@ public final class FmtCommand implements Subcommand {
   }
 
   private static byte[] read(Path file) {
-    try {
+    try (var _ = DaemonUser.at(file)) {
       return Files.readAllBytes(file);
     } catch (IOException e) {
       throw CommandException.failed(

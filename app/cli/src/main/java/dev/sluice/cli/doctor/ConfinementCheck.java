@@ -5,9 +5,9 @@ import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.script.Script;
 import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.daemon.reload.ConfinedFiles;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** The check of {@code sluice doctor} for whether a configuration works in the confined mode. */
 final class ConfinementCheck {
@@ -15,17 +15,30 @@ final class ConfinementCheck {
 
   private ConfinementCheck() {}
 
-  static List<DoctorFinding> examine(LoadResult loaded, Confinement rights) {
+  /**
+   * Returns the findings about a file.
+   *
+   * @param installed the service's own file; any other one would be copied there with its folder
+   */
+  static List<DoctorFinding> examine(
+      HostFacts.CheckedFile checked, Path installed, Confinement rights) {
+    LoadResult loaded = checked.loaded();
+    ConfinedFiles files = ConfinedFiles.of(loaded.configuration(), rights);
+    List<Confinement.Fault> faults = new ArrayList<>(rights.faults(loaded.configuration()));
+    faults.addAll(files.unreadable());
+    Path main = checked.file().toAbsolutePath();
+    for (Path part : loaded.text().checksums().keySet()) {
+      if (main.equals(installed) || !part.toAbsolutePath().startsWith(main.resolveSibling(""))) {
+        rights.need(Confinement.Access.READ, "the file", part, faults);
+      }
+    }
     List<DoctorFinding> findings = new ArrayList<>();
-    Stream.concat(
-            rights.faults(loaded.configuration()).stream(),
-            ConfinedFiles.unreadable(loaded, rights).stream())
-        .forEach(fault -> findings.add(DoctorFinding.fail(SUBJECT, fault.fact(), fault.remedy())));
+    faults.forEach(f -> findings.add(DoctorFinding.fail(SUBJECT, f.fact(), f.remedy())));
     if (findings.isEmpty()) {
       findings.add(DoctorFinding.ok(SUBJECT, "no built-in feature of this file needs root"));
     }
     ScriptUser common = loaded.configuration().global().scripts().user();
-    for (Script script : ConfinedFiles.scripts(loaded.configuration())) {
+    for (Script script : files.scripts()) {
       // The arguments may hold secrets.
       String program = script.command().getFirst();
       ScriptUser user = script.user() == null ? common : script.user();

@@ -154,7 +154,8 @@ public final class DoctorCommand implements Subcommand {
       if (facts.checkedFile() != null
           && (line.hasMatchedOption("--confined") || DaemonUser.controls(runtime.state()))) {
         findings.addAll(
-            ConfinementCheck.examine(facts.checkedFile().loaded(), Confinement.ofService()));
+            ConfinementCheck.examine(
+                facts.checkedFile(), SystemServiceCheck.file(), Confinement.ofService()));
       }
       // These run the file's scripts, and send what its token files hold.
       try (var _ = RuntimeDirCheck.actAsDaemon(runtime);

@@ -13,6 +13,7 @@ import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.cli.command.Terminal;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.process.DaemonUser;
 import dev.sluice.linux.process.TerminalSignals;
 import java.io.Console;
 import java.io.IOException;
@@ -78,6 +79,12 @@ public record EditCall(ParseResult line, Subcommand.Context context) {
             "this director has missed a change; run '"
                 + revisions.missed().getFirst().command()
                 + "' first");
+      }
+      // The daemon names its file. Root must not read what a file elsewhere includes for it.
+      Path main = Path.of(state.running().configFile()).normalize();
+      if (state.trust().confined() && !DaemonUser.controls(main)) {
+        throw CommandException.failed(
+            "the confined daemon cannot replace " + main + ": move it to /etc/sluice");
       }
       files = agent.request(Step.Plain.READ_FILES, FileSet.class);
     }

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,9 @@ final class ReferencedFileDistribution {
   private final RolloutBlockers blockers;
   private final Consumer<String> notes;
   private final Map<Member, List<SuppliedFile>> supplies = new HashMap<>();
+
+  /** The director from which a file was read, if its daemon is confined. */
+  private final IdentityHashMap<SuppliedFile, String> confinedSources = new IdentityHashMap<>();
 
   ReferencedFileDistribution(
       RolloutGoal.Apply goal,
@@ -152,6 +156,12 @@ final class ReferencedFileDistribution {
   }
 
   private void addSupply(RolloutParticipant director, SuppliedFile file) {
+    String source = confinedSources.get(file);
+    if (source != null && !director.state().trust().confined()) {
+      blockers.refuseUnlessForced(
+          List.of(RolloutPreflight.untrusted(source, file.text().name(), director.name())),
+          "read the file, and put it on " + director.name() + " yourself");
+    }
     supplies.computeIfAbsent(director.member(), _ -> new ArrayList<>()).add(file);
   }
 
@@ -270,8 +280,12 @@ final class ReferencedFileDistribution {
 
   private Optional<SuppliedFile> fetch(RolloutParticipant director, String name) {
     try {
-      return directors.requestIfSupported(
-          director.member(), new Step.ReadReferenced(name), SuppliedFile.class);
+      Optional<SuppliedFile> file =
+          directors.requestIfSupported(
+              director.member(), new Step.ReadReferenced(name), SuppliedFile.class);
+      file.filter(_ -> director.state().trust().confined())
+          .ifPresent(read -> confinedSources.put(read, director.name()));
+      return file;
     } catch (CommandException _) {
       // This director is no source. If no director is, the missing file refuses the change.
       return Optional.empty();

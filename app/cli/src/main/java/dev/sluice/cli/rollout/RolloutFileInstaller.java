@@ -11,10 +11,12 @@ import dev.sluice.linux.state.StateFileChecksum;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileStore;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -125,9 +127,17 @@ record RolloutFileInstaller(Path main, RuntimeDir runtime, Supplier<List<FileTex
         PRIVATE,
         tempFile -> {
           var view = Files.getFileAttributeView(tempFile, PosixFileAttributeView.class);
-          view.setOwner(old.owner());
-          view.setGroup(old.group());
-          view.setPermissions(old.permissions());
+          try {
+            view.setOwner(old.owner());
+            view.setGroup(old.group());
+            view.setPermissions(old.permissions());
+          } catch (FileSystemException _) {
+            // Only root can give a file away. The writer's group must not gain from that.
+            String mode = PosixFilePermissions.toString(old.permissions());
+            view.setPermissions(
+                PosixFilePermissions.fromString(
+                    mode.substring(0, 3) + mode.substring(6).repeat(2)));
+          }
         });
   }
 

@@ -10,12 +10,12 @@ import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.Step;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.config.diff.ConfigurationChanges;
+import dev.sluice.linux.process.DaemonUser;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -125,7 +125,7 @@ final class RolloutPreflight {
     List<String> sources = new ArrayList<>();
     List<String> asRoot = new ArrayList<>();
     states.forEach((member, state) -> {
-      Step.Trust trust = Objects.requireNonNullElse(state.trust(), new Step.Trust(false, false));
+      Step.Trust trust = state.trust();
       boolean isSource =
           goal instanceof RolloutGoal.Apply apply
               ? trust.confined() && apply.origin().comesFrom(member.name())
@@ -137,13 +137,21 @@ final class RolloutPreflight {
         asRoot.add(member.name());
       }
     });
+    if (sources.isEmpty()
+        && goal instanceof RolloutGoal.Apply apply
+        && Stream.ofNullable(apply.origin().file()).anyMatch(DaemonUser::controls)) {
+      sources.add("this machine");
+    }
     if (!sources.isEmpty() && !asRoot.isEmpty()) {
       blockers.refuseUnlessForced(
-          List.of(
-              "the confined daemon of %s could have written %s, and %s would run it as root"
-                  .formatted(String.join(", ", sources), goal.name(), String.join(", ", asRoot))),
-          "apply a file that you have read from " + asRoot.getFirst());
+          List.of(untrusted(String.join(", ", sources), goal.name(), String.join(", ", asRoot))),
+          "on " + asRoot.getFirst() + ", apply a file that you have read");
     }
+  }
+
+  static String untrusted(String source, String file, String asRoot) {
+    return "the confined daemon of %s could have written %s, and %s would run it as root"
+        .formatted(source, file, asRoot);
   }
 
   private void checkSkippedNames(List<Member> known, List<String> removedSites) {

@@ -6,6 +6,7 @@ import dev.sluice.api.rollout.FileSet;
 import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.Readers;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.process.DaemonUser;
 import dev.sluice.linux.state.AtomicFile;
 import dev.sluice.linux.state.StateFileChecksum;
 import java.io.IOException;
@@ -80,14 +81,16 @@ public record WorkingCopy(Path file, CopyBase base) {
   }
 
   private static void store(Path file, CopyBase base) throws IOException {
-    AtomicFile.createFolderOf(baseFile(file));
-    // The base holds the text of every included file, even of one that is kept out of git.
-    AtomicFile.writeSynced(
-        baseFile(file).resolveSibling(".gitignore"), new byte[] {'*', '\n'}, "rw-r--r--");
-    AtomicFile.writeSynced(
-        baseFile(file),
-        StateFileChecksum.JSON.add(ApiJson.toJson(base)).getBytes(StandardCharsets.UTF_8),
-        "rw-------");
+    try (var _ = DaemonUser.at(file)) {
+      AtomicFile.createFolderOf(baseFile(file));
+      // The base holds the text of every included file, even of one that is kept out of git.
+      AtomicFile.writeSynced(
+          baseFile(file).resolveSibling(".gitignore"), new byte[] {'*', '\n'}, "rw-r--r--");
+      AtomicFile.writeSynced(
+          baseFile(file),
+          StateFileChecksum.JSON.add(ApiJson.toJson(base)).getBytes(StandardCharsets.UTF_8),
+          "rw-------");
+    }
   }
 
   private static Path baseFile(Path file) {

@@ -3,37 +3,32 @@ package dev.sluice.daemon.reload;
 import dev.sluice.config.Confinement;
 import dev.sluice.config.Confinement.Access;
 import dev.sluice.config.Confinement.Fault;
-import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.script.Script;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Relates the files and scripts that a configuration names to a daemon without root. */
-public final class ConfinedFiles {
-  private ConfinedFiles() {}
-
-  /** Returns a fault for each file that such a daemon could not read. */
-  public static List<Fault> unreadable(LoadResult loaded, Confinement rights) {
+/**
+ * Relates the files and scripts that a configuration names to a daemon without root.
+ *
+ * @param scripts the distinct commands that the configuration runs
+ * @param unreadable a fault for each file that such a daemon could not read or run
+ */
+public record ConfinedFiles(List<Script> scripts, List<Fault> unreadable) {
+  /** Examines the files on this host. */
+  public static ConfinedFiles of(Configuration configuration, Confinement rights) {
+    List<Script> scripts = ReferencedFileCollector.scripts(configuration);
+    List<String> programs = scripts.stream().map(script -> script.command().getFirst()).toList();
     List<Fault> faults = new ArrayList<>();
-    Configuration configuration = loaded.configuration();
     if (configuration.connectionSync() != null) {
       rights.need(Access.READ, "the sync key", configuration.connectionSync().key(), faults);
     }
     for (ReferencedFile file : ReferencedFileCollector.collect(configuration)) {
       if (file.name().startsWith("/")) {
-        boolean runs =
-            scripts(configuration).stream()
-                .anyMatch(s -> s.command().getFirst().equals(file.name()));
-        String what = "the " + file.kind().description;
-        rights.need(runs ? Access.EXECUTE : Access.READ, what, file.name(), faults);
+        Access access = programs.contains(file.name()) ? Access.EXECUTE : Access.READ;
+        rights.need(access, "the " + file.kind().description, file.name(), faults);
       }
     }
-    return faults;
-  }
-
-  /** Returns the distinct commands that a configuration runs. */
-  public static List<Script> scripts(Configuration configuration) {
-    return ReferencedFileCollector.scripts(configuration);
+    return new ConfinedFiles(scripts, faults);
   }
 }

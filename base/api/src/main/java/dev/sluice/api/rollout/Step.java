@@ -144,10 +144,15 @@ public sealed interface Step {
       List<String> livePeers,
       @Nullable LastRollout last,
       @Nullable KnownRevisions revisions,
-      @Nullable Trust trust) {}
+      Trust trust) {
+    public State {
+      // An older agent does not send this field.
+      trust = trust == null ? new Trust(false, false) : trust;
+    }
+  }
 
   /**
-   * What the user of the confined mode could have written on a director. Older agents send none.
+   * What the user of the confined mode could have written on a director.
    *
    * @param confined whether the daemon runs as that user, who can then write its files
    * @param confinedRecord whether the record of the last rollout stems from such a time

@@ -3,6 +3,8 @@ package dev.sluice.linux.process;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
@@ -44,7 +46,13 @@ public final class HostToolRunner {
     var start =
         new FutureTask<>(() -> {
           RootPrivileges.restore();
-          return builder.start();
+          Process process = builder.start();
+          try {
+            Files.writeString(Path.of("/proc/" + process.pid() + "/oom_score_adj"), "0");
+          } catch (IOException _) {
+            // It has ended already.
+          }
+          return process;
         });
     Thread _ = Thread.ofPlatform().name("sluice-start").daemon().start(start);
     try {

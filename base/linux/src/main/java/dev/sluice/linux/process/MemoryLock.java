@@ -87,10 +87,10 @@ public final class MemoryLock {
     return true;
   }
 
-  /** Returns the resident memory of this process that no file backs. */
+  /** Returns the memory of this process that no file backs, resident or swapped out. */
   public static long privateBytes() {
     return lines("status")
-        .filter(line -> line.startsWith("RssAnon:"))
+        .filter(line -> line.startsWith("RssAnon:") || line.startsWith("VmSwap:"))
         .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) << 10)
         .sum();
   }

@@ -12,6 +12,7 @@ import dev.sluice.bfd.machine.BfdSessionInput;
 import dev.sluice.bfd.machine.BfdSessionTable;
 import dev.sluice.bfd.machine.BfdSessionVariables;
 import dev.sluice.linux.loop.EventLoop;
+import dev.sluice.linux.process.MissedDeadlines;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.security.SecureRandom;
@@ -135,6 +136,7 @@ final class BfdEngine implements BfdSessionEnvironment<RunningBfdSession>, AutoC
       // dropped any.
       boolean silent = running.session.detectionDeadlineNanos() <= now;
       if (silent || now - deadline >= LATE_NANOS) {
+        MissedDeadlines.report(now - deadline);
         receiver.drain(port);
       }
       if (silent && port.socket.dropped() != running.socketDropCount) {

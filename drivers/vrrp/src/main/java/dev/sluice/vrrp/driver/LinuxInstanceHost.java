@@ -4,6 +4,7 @@ import dev.sluice.config.model.vrrp.VrrpDefs;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.InterfaceAddress;
+import dev.sluice.linux.process.MissedDeadlines;
 import dev.sluice.vrrp.DesiredVrrpConfig;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.driver.kernel.KernelObjectManager;
@@ -235,7 +236,7 @@ final class LinuxInstanceHost implements InstanceHost<RunningInstance> {
   @Override
   public void onTimerFired(long lateNanos) {
     engine.timerLatency.add(lateNanos);
-    engine.recentDelays.add(Math.max(0, lateNanos), nowNanos());
+    engine.recentDelays.add(Math.max(MissedDeadlines.take(), lateNanos), nowNanos());
   }
 
   @Override

@@ -114,7 +114,7 @@ public final class IpvsBench {
       for (int i = 0; i < loads.size(); i++) {
         long peer = Long.parseLong(wordsAfter("whole keepalived").get(i));
         long own = Long.parseLong(wordsAfter("whole sluice").get(i));
-        // The guest's idle time is off by a constant half percent, which the difference removes.
+        // The guest's idle time reads about 0.6% too high, so only the difference has a meaning.
         table.row(loads.get(i), own - peer, Math.max(0, own - peer) / saved);
       }
     }

@@ -1,0 +1,23 @@
+package dev.sluice.linux.process;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Passes the delays of a thread with short timers to a thread that explains them. A pause of the
+ * process can fall between the latter's own timers.
+ */
+public final class MissedDeadlines {
+  private static final AtomicLong LONGEST_NANOS = new AtomicLong();
+
+  private MissedDeadlines() {}
+
+  /** Records how late a timer has fired. */
+  public static void report(long lateNanos) {
+    LONGEST_NANOS.accumulateAndGet(lateNanos, Math::max);
+  }
+
+  /** Returns the longest delay since the last call. */
+  public static long take() {
+    return LONGEST_NANOS.getAndSet(0);
+  }
+}
