@@ -14,6 +14,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 MASTER = "192.0.2.11"
+MASTER_DOWN_SECONDS = 0.9
 VRRP = 112
 SO_TIMESTAMPNS = 35
 base = Path(sys.argv[1])
@@ -98,7 +99,7 @@ def main() -> int:
             throttle(0)
             gap = max(b - a for a, b in zip(times, times[1:], strict=False))
             waits = [wait for wait in got if wait is not None]
-            bad = strict and (moves > 0 or not waits or len(waits) < len(got))
+            bad = strict and (moves > 0 or gap > MASTER_DOWN_SECONDS or not waits or len(waits) < len(got))
             failed |= bad
             print(
                 f"{'FAILED' if bad else 'ok    '}  {name}: {line.split()[1]} OOM kills, longest gap {gap:.2f} s,",

@@ -213,7 +213,7 @@ public final class Daemon {
                 + path
                 + ", which "
                 + DaemonUser.NAME
-                + " can write: start the confined service, or run '/usr/lib/sluice/bin/confine off'");
+                + " can write: run '/usr/lib/sluice/bin/confine on' or 'confine off', and start the service");
       }
     }
   }

@@ -108,8 +108,12 @@ public record Confinement(String user, Predicate<Path> mounted) {
       need(Access.WRITE, "the FIFO", fifo.path(), faults);
     }
     for (TrackFile tracked : file.trackers().files()) {
-      Access access = tracked.initialValue() == null ? Access.READ : Access.REPLACE;
-      need(access, "track_file", tracked.file(), faults);
+      need(Access.READ, "track_file", tracked.file(), faults);
+      need(
+          Access.REPLACE,
+          "init_file",
+          tracked.initialValue() == null ? null : tracked.file(),
+          faults);
     }
     Stream.concat(
             file.virtualServers().stream().map(service -> service.limits().connectionLog()),

@@ -46,7 +46,7 @@ final class ConfinementCheck {
           user == null || isOwn(user, rights.user())
               ? DoctorFinding.warn(
                   SUBJECT,
-                  "not judged: the script " + program + ", which has no rights in the sandbox",
+                  "not judged: the script " + program + ", which runs in the sandbox",
                   "make sure that it needs no root, no capability and no other folders")
               : DoctorFinding.fail(
                   SUBJECT,

@@ -145,7 +145,7 @@ final class RolloutPreflight {
     if (!sources.isEmpty() && !asRoot.isEmpty()) {
       blockers.refuseUnlessForced(
           List.of(untrusted(String.join(", ", sources), goal.name(), String.join(", ", asRoot))),
-          "on " + asRoot.getFirst() + ", apply a file that you have read");
+          "read that text, and add --force or apply it on " + asRoot.getFirst());
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.sluice.config.pem;
 
+import dev.sluice.linux.process.DaemonUser;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -35,9 +36,17 @@ public final class KeyFileReader {
     } catch (NoSuchFileException e) {
       throw new PemException(file, "there is no file " + file);
     } catch (AccessDeniedException e) {
-      throw new PemException(file, System.getProperty("user.name") + " may not read " + file, true);
+      throw new PemException(file, deniedMessage(file), true);
     } catch (IOException | InvalidPathException e) {
       throw new PemException(file, file + " cannot be read");
     }
+  }
+
+  private static String deniedMessage(Object file) {
+    String user = System.getProperty("user.name");
+    return user
+        + " may not read "
+        + file
+        + (user.equals(DaemonUser.NAME) ? " until you run 'chown " + user + ": " + file + "'" : "");
   }
 }

@@ -47,7 +47,7 @@ final class FileTracker implements AutoCloseable {
     final boolean polled;
     FileNumber number = new FileNumber(0, "");
 
-    /** Whether the last read failed although the file is readable. It is then read every second. */
+    /** Whether the last read failed although the file exists. It is then read every second. */
     boolean stale;
 
     Entry(TrackFile config, Path path, boolean polled) {
@@ -188,9 +188,9 @@ final class FileTracker implements AutoCloseable {
   /** Reads a file and publishes its number if that has changed. Returns whether it has changed. */
   private boolean refresh(Entry entry) {
     FileNumber current = FileNumber.read(entry.path);
-    if (current.readFailed() && Files.isRegularFile(entry.path) && Files.isReadable(entry.path)) {
-      // A lack of descriptors or an I/O error says nothing about the number. Reporting 0 would end
-      // the FAULT that the file asks for.
+    if (current.readFailed() && Files.isRegularFile(entry.path)) {
+      // A lack of descriptors or of permission, or an I/O error, says nothing about the number.
+      // Reporting 0 would end the FAULT that the file asks for.
       if (!entry.stale) {
         entry.stale = true;
         warn.accept(
