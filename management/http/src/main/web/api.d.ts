@@ -778,6 +778,9 @@ export type VrrpLoop = {
   late_p99_micros: number;
   late_worst_micros: number;
   unmatched: Record<string, number>;
+  late_recent_micros: number;
+  delay: string | null;
+  memory: string | null;
 };
 
 export type Way = {

@@ -26,7 +26,7 @@ class ConfinementTest {
     "vrrp_track_program nginx {;port 80;};" + TRACKING + ", CAP_SYS_PTRACE",
     "global_defs {;notify_fifo /tmp/events;}, /tmp/events is hidden",
     "global_defs {;state_dump_file /root/dump;}, /root/dump is hidden",
-    "global_defs {;enable_snmp;snmp_socket unix:/home/agent;}, /home/agent is hidden",
+    "global_defs {;enable_snmp_vrrp;snmp_socket unix:/home/agent;}, /home/agent is hidden",
     "virtual_server 192.0.2.10 80 {;connection_log /var/tmp/log;real_server 192.0.2.21 80 {;};}, /var/tmp/log is hidden"
   })
   void aFeatureThatLacksARightIsRefused(String lines, String reason) throws IOException {

@@ -18,7 +18,9 @@ final class MemoryLockCheck {
    */
   static List<DoctorFinding> examine(@Nullable StatusReport daemon, boolean mayLock) {
     MemoryProtection protection =
-        daemon != null ? daemon.vrrpLoop().memory() : mayLock ? null : MemoryProtection.FORBIDDEN;
+        daemon == null
+            ? mayLock ? null : MemoryProtection.FORBIDDEN
+            : daemon.vrrpLoop() == null ? null : daemon.vrrpLoop().memory();
     return switch (protection) {
       case ALL -> List.of(DoctorFinding.ok("memory", "locked: the daemon cannot be evicted"));
       case PROGRAM ->

@@ -83,7 +83,9 @@ public record Why(
 
   /** Explains the state of one instance in a status report. */
   public static Why of(StatusReport report, VrrpReport i) {
-    return of(i, report.vrrp(), report.syncGroups(), report.signs(), report.vrrpLoop().delay());
+    // The oldest daemons do not report their loop.
+    String delay = report.vrrpLoop() == null ? null : report.vrrpLoop().delay();
+    return of(i, report.vrrp(), report.syncGroups(), report.signs(), delay);
   }
 
   /**

@@ -7,17 +7,17 @@ import java.util.concurrent.atomic.AtomicLong;
  * process can fall between the latter's own timers.
  */
 public final class MissedDeadlines {
-  private static final AtomicLong LONGEST_NANOS = new AtomicLong();
+  private static final AtomicLong MAX_NANOS = new AtomicLong();
 
   private MissedDeadlines() {}
 
   /** Records how late a timer has fired. */
   public static void report(long lateNanos) {
-    LONGEST_NANOS.accumulateAndGet(lateNanos, Math::max);
+    MAX_NANOS.accumulateAndGet(lateNanos, Math::max);
   }
 
   /** Returns the longest delay since the last call. */
   public static long take() {
-    return LONGEST_NANOS.getAndSet(0);
+    return MAX_NANOS.getAndSet(0);
   }
 }
