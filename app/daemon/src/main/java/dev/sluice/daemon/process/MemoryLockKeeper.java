@@ -32,6 +32,7 @@ public final class MemoryLockKeeper {
   public MemoryLockKeeper() {}
 
   /** Starts a check in the background if the file has changed, or if one is due. */
+  @SuppressWarnings("ReferenceEquality") // Comparing large configurations would take too long.
   public void tick(Configuration running, long nowNanos) {
     if (running != seen && poll.isIdle()) {
       seen = running;
