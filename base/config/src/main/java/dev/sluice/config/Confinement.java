@@ -148,7 +148,7 @@ public record Confinement(String user, Predicate<Path> mounted) {
     READ,
     EXECUTE,
     WRITE,
-    /** It creates the file anew in its folder. */
+    /** It creates a new file in the same folder. */
     REPLACE,
     CONNECT
   }
