@@ -65,6 +65,7 @@ final class SyscallFaults {
           "geteuid",
           "getpagesize",
           "getpriority",
+          "getrusage",
           "malloc_trim",
           "munmap",
           "prctl",
