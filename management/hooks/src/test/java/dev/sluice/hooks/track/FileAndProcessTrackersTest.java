@@ -23,6 +23,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Real files and real processes. */
 @Timeout(120)
@@ -110,12 +112,13 @@ class FileAndProcessTrackersTest {
     assertThat(folder.resolve("over")).isRegularFile().hasContent("7");
   }
 
-  @Test
-  void aFailedReadKeepsTheLastNumber() throws IOException {
+  // Reading the start of the first fails with EIO, and not even root may read the second.
+  @ParameterizedTest
+  @ValueSource(strings = {"/proc/self/mem", "/proc/sys/vm/drop_caches"})
+  void aFailedReadKeepsTheLastNumber(Path target) throws IOException {
     Path there = Files.writeString(folder.resolve("there"), "3");
     trackings.apply(List.of(file("there", null, false)), List.of());
-    // This file is readable, but reading its start fails with EIO.
-    Path failing = Files.createSymbolicLink(folder.resolve("failing"), Path.of("/proc/self/mem"));
+    Path failing = Files.createSymbolicLink(folder.resolve("failing"), target);
     Path _ = Files.move(failing, there, StandardCopyOption.ATOMIC_MOVE);
     Eventually.until("the warning", () -> !warnings.isEmpty());
     assertThat(numbers).containsEntry("there", 3L);
