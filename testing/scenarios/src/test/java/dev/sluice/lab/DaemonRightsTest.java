@@ -7,7 +7,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
@@ -20,10 +23,20 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("rest")
 class DaemonRightsTest {
   private static final String VIP = "10.90.0.100";
+  private static final String ORDINARY = "TS";
+  private static final String ROUND_ROBIN = "RR";
 
   @Test
-  void itLocksItsMemoryUnlessToldNotToAndExplainsADelay(Lab lab) {
-    LabDirector director = LabDirector.of(host(lab), Requirements.sluice(), instance("")).start();
+  void itProtectsItsMemoryUnlessToldNotToAndExplainsADelay(Lab lab) throws IOException {
+    Path folder = lab.folder("memory");
+    Path meminfo = Files.writeString(folder.resolve("meminfo"), meminfo(3_000_000));
+    Path seen = Files.createFile(folder.resolve("seen"));
+    Path launcher =
+        launcher(
+            folder,
+            "exec unshare -m sh -c 'mount --bind %s /proc/meminfo && exec \"$@\"' -"
+                .formatted(meminfo));
+    LabDirector director = LabDirector.sluice(host(lab), launcher, instance("")).start();
     director.awaitMaster("web", VIP);
     lab.await("the lock", () -> memory(director).equals("all"));
     assertThat(processStatus(director)).containsPattern("VmLck:\\s+[1-9]");
@@ -36,10 +49,28 @@ class DaemonRightsTest {
     assertThat(director.runCommand("metrics").out())
         .containsPattern("sluice_vrrp_lateness_seconds [1-9]");
 
+    // On a single CPU, the daemon has no real-time threads.
+    boolean realTime = director.status().get("vrrp_loop").get("real_time").text().equals("true");
+    if (realTime) {
+      assertThat(policies(director)).contains(ORDINARY);
+      Files.writeString(meminfo, meminfo(100_000), StandardOpenOption.WRITE);
+      lab.await("real-time priority for all", () -> !policies(director).contains(ORDINARY));
+      director.configure(
+          "vrrp_script own {\n  script \"/bin/sh -c 'chrt -p $$ >>%s'\"\n}\n".formatted(seen)
+              + instance("track_script {\n own\n }"));
+      director.reload();
+      lab.await("the script", () -> read(seen).contains("policy"));
+      assertThat(read(seen)).contains("SCHED_OTHER").doesNotContain("SCHED_RR");
+    }
+
     director.configure("global_defs {\n  vrrp_no_swap off\n}\n" + instance(""));
     director.reload();
     lab.await("the end of the lock", () -> memory(director).equals("off"));
     assertThat(processStatus(director)).containsPattern("VmLck:\\s+0 kB");
+    lab.await(
+        "the usual priorities",
+        () -> Collections.frequency(policies(director), ORDINARY) > policies(director).size() / 2);
+    assertThat(policies(director).contains(ROUND_ROBIN)).isEqualTo(realTime);
   }
 
   @Test
@@ -51,19 +82,15 @@ class DaemonRightsTest {
     // The lab's folders are private. That needs the last capability, and for access(2) the secure
     // bit.
     Path launcher =
-        Files.writeString(
-            folder.resolve("sluice"),
+        launcher(
+            folder,
             """
-            #!/bin/bash
-            [ "$1" = run ] || exec %1$s "$@"
             rights=+net_admin,+net_raw,+dac_read_search
             for word; do [ "${last:-}" != --runtime-dir ] || install -d -o nobody "$word"; last=$word; done
             ulimit -l 64
             exec setpriv --reuid=nobody --regid=65534 --clear-groups --securebits=+no_setuid_fixup \\
-              --inh-caps=$rights --ambient-caps=$rights %1$s "$@"
-            """
-                .formatted(Requirements.launcher()));
-    Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwxr-xr-x"));
+              --inh-caps=$rights --ambient-caps=$rights\
+            """);
     // The script has no capability for the lab's folders.
     Files.setPosixFilePermissions(
         folder.resolveSibling(""), PosixFilePermissions.fromString("rwx--x--x"));
@@ -81,6 +108,30 @@ class DaemonRightsTest {
     director.configure("global_defs {\n  notify_fifo /etc/events\n}\n" + instance(notify));
     assertThat(director.runCommand("reload").err())
         .contains("refused", "the FIFO /etc/events is not writable by nobody", "move it to");
+  }
+
+  /** Writes a launcher that starts a daemon with these words in front. */
+  private static Path launcher(Path folder, String start) throws IOException {
+    String text = "#!/bin/bash\n[ \"$1\" = run ] || exec %1$s \"$@\"\n%2$s %1$s \"$@\"\n";
+    return Files.setPosixFilePermissions(
+        Files.writeString(folder.resolve("sluice"), text.formatted(Requirements.launcher(), start)),
+        PosixFilePermissions.fromString("rwxr-xr-x"));
+  }
+
+  private static String meminfo(int availableKilobytes) {
+    return "MemTotal: 4000000 kB\nMemAvailable: %7d kB\nSwapTotal: 0 kB\nSwapFree: 0 kB\n"
+        .formatted(availableKilobytes);
+  }
+
+  /** Returns the scheduling policy of each of the daemon's threads, as ps abbreviates it. */
+  private static List<String> policies(LabDirector director) {
+    String pid = String.valueOf(director.status().get("pid").number());
+    return director
+        .host()
+        .exec("ps", "-L", "-o", "cls=", "-p", pid)
+        .lines()
+        .map(String::strip)
+        .toList();
   }
 
   private static LabHost host(Lab lab) {

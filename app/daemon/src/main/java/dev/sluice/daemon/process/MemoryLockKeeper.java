@@ -27,6 +27,7 @@ public final class MemoryLockKeeper {
   private final long limitBytes = Math.min(MAX_BYTES, AvailableMemory.installedBytes() / 2);
   private @Nullable Configuration seen;
   private volatile @Nullable MemoryProtection protection;
+  private volatile boolean watching;
 
   /** Creates a keeper that has locked nothing yet. */
   public MemoryLockKeeper() {}
@@ -65,6 +66,18 @@ public final class MemoryLockKeeper {
       LOG.log(System.Logger.Level.WARNING, "vrrp_no_swap has no effect: it needs CAP_IPC_LOCK");
     }
     protection = next;
+    if (!watching && isProtected()) {
+      Thread _ =
+          Thread.ofPlatform()
+              .name("sluice-memory")
+              .daemon()
+              .start(() -> MemoryShortageWatch.run(this::isProtected));
+      watching = true;
+    }
+  }
+
+  private boolean isProtected() {
+    return protection == MemoryProtection.ALL || protection == MemoryProtection.PROGRAM;
   }
 
   /**

@@ -32,6 +32,7 @@ final class PosixSpawn {
   private static final int O_WRONLY = 1;
   private static final short SETSIGDEF = 0x04;
   private static final short SETSIGMASK = 0x08;
+  private static final short SETSCHEDULER = 0x20;
   private static final short SETSID = 0x80;
 
   /**
@@ -131,12 +132,13 @@ final class PosixSpawn {
         failed |= SIGFILLSET.call(errno, address(all));
         failed |= ATTR_MASK.call(errno, address(attributes), address(none));
         failed |= ATTR_DEFAULT.call(errno, address(attributes), address(all));
-        short flags = SETSID | SETSIGMASK | SETSIGDEF;
+        // The attributes' default policy is the ordinary one.
+        int flags = SETSID | SETSIGMASK | SETSIGDEF | (resetsPriority() ? SETSCHEDULER : 0);
         failed |= ATTR_FLAGS.call(errno, address(attributes), flags);
         if (failed == 0) {
           // A child inherits the nice value of the thread that starts it, and scripts must not get
           // the daemon's. Reset it during the spawn.
-          boolean niceWasReset = daemonNice != 0 && ThreadScheduling.nice(0, 0);
+          boolean niceWasReset = resetsPriority() && ThreadScheduling.nice(0, 0);
           failed =
               SPAWN.call(
                   errno,
@@ -179,6 +181,11 @@ final class PosixSpawn {
    * a child.
    */
   private static volatile int daemonNice;
+
+  /** Returns whether the daemon has raised its priority, which its children then do not get. */
+  static boolean resetsPriority() {
+    return daemonNice != 0;
+  }
 
   static void daemonNice(int value) {
     daemonNice = value;

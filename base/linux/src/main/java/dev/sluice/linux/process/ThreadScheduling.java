@@ -29,6 +29,7 @@ import java.util.stream.Stream;
  * it, the method returns false, and the caller continues with a warning.
  */
 public final class ThreadScheduling {
+  private static final int SCHED_OTHER = 0;
   private static final int SCHED_RR = 2;
 
   /** A flag that keeps new threads and processes from inheriting real-time scheduling. */
@@ -43,6 +44,7 @@ public final class ThreadScheduling {
       MemoryLayout.structLayout(JAVA_INT.withName("sched_priority")).withName("sched_param");
 
   private static final CFunction SETSCHEDULER = Sys.bind("sched_setscheduler");
+  private static final CFunction GETSCHEDULER = Sys.bind("sched_getscheduler");
   private static final CFunction SETPRIORITY = Sys.bind("setpriority");
   private static final CFunction GETPRIORITY = Sys.bind("getpriority");
   private static final CFunction PRCTL = Sys.bind("prctl");
@@ -119,7 +121,7 @@ public final class ThreadScheduling {
   }
 
   /** Puts the thread with this ID into SCHED_RR. The ID 0 means the calling thread. */
-  private static boolean roundRobin(int thread, int priority) {
+  private static synchronized boolean roundRobin(int thread, int priority) {
     ThreadBuffers scratch = ThreadBuffers.current();
     MemorySegment parameter = scratch.option;
     parameter.set(JAVA_INT, 0, priority);
@@ -158,10 +160,46 @@ public final class ThreadScheduling {
     }
   }
 
+  /**
+   * Returns whether {@link #makeAllRealTime} is safe and permitted, and would not undo a policy
+   * that the operator has chosen for the process.
+   */
+  public static boolean canMakeAllRealTime() {
+    int self = (int) ProcessHandle.current().pid();
+    return isSafe()
+        && PosixSpawn.resetsPriority()
+        && GETSCHEDULER.call(ThreadBuffers.current().errno, self) == SCHED_OTHER;
+  }
+
+  /**
+   * Gives every ordinary thread the lowest real-time priority, which new threads inherit, or takes
+   * it back. Threads that are real-time for their own sake differ by SCHED_RESET_ON_FORK.
+   */
+  public static synchronized void makeAllRealTime(boolean on) {
+    List<Path> threads = threads();
+    ThreadBuffers scratch = ThreadBuffers.current();
+    scratch.option.set(JAVA_INT, 0, on ? 1 : 0);
+    for (Path task : threads) {
+      int thread = Integer.parseInt(task.getFileName().toString());
+      if (GETSCHEDULER.call(scratch.errno, thread) == (on ? SCHED_OTHER : SCHED_RR)) {
+        // The thread may have ended meanwhile.
+        int _ =
+            SETSCHEDULER.call(
+                scratch.errno, thread, on ? SCHED_RR : SCHED_OTHER, address(scratch.option));
+      }
+    }
+  }
+
   /** Returns the folders in /proc of the JVM's threads that work while all others are paused. */
   static List<Path> pausingThreads() {
+    return threads().stream()
+        .filter(task -> threadName(task).matches("VM Thread|GC Thread#.*"))
+        .toList();
+  }
+
+  private static List<Path> threads() {
     try (Stream<Path> tasks = Files.list(Path.of("/proc/self/task"))) {
-      return tasks.filter(task -> threadName(task).matches("VM Thread|GC Thread#.*")).toList();
+      return tasks.toList();
     } catch (IOException | UncheckedIOException e) {
       return List.of();
     }

@@ -84,6 +84,6 @@ final class RecentDelays {
     return faults > 0
         ? "the likely cause is page faults: it had to read %s from the disk"
             .formatted(Wording.count(faults, "page"))
-        : "it saw no page fault, garbage collection or wait for the CPU, so it was probably paused, or waited for free memory while the machine swapped";
+        : "it saw no page fault, garbage collection or wait for the CPU, so it was probably paused, or waited for free memory";
   }
 }
