@@ -71,9 +71,9 @@ public final class Daemon {
 
   /**
    * The real-time priority of the JVM threads that do the work of a stop-the-world pause. It is
-   * below the priority of the VRRP thread.
+   * below the priority of the VRRP thread, and above that of all threads while memory is short.
    */
-  private static final int JVM_PAUSE_PRIORITY = 1;
+  private static final int JVM_PAUSE_PRIORITY = 2;
 
   /**
    * EX_SOFTWARE of sysexits.h. The systemd unit restarts the daemon at once after this exit code.

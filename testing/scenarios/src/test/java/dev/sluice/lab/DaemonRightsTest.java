@@ -119,7 +119,7 @@ class DaemonRightsTest {
   }
 
   private static String meminfo(int availableKilobytes) {
-    return "MemTotal: 4000000 kB\nMemAvailable: %7d kB\nSwapTotal: 0 kB\nSwapFree: 0 kB\n"
+    return "MemTotal: 4000000 kB\nMemFree: 1 kB\nMemAvailable: %7d kB\nSwapTotal: 1 kB\nSwapFree: 1 kB\n"
         .formatted(availableKilobytes);
   }
 

@@ -9,8 +9,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Gives all threads real-time priority while the machine is short of memory. Even a locked JVM
- * needs new pages. An ordinary thread waits for one until the kernel has written others to the
+ * Gives all threads real-time priority while a machine with swap is short of memory. Even a locked
+ * JVM needs new pages. An ordinary thread waits for one until the kernel has written others to the
  * disk, and holds up the VRRP thread at the next safepoint. A real-time thread gets its page from
  * the kernel's reserve: see ALLOC_MIN_RESERVE in mm/page_alloc.c.
  */
@@ -21,12 +21,14 @@ final class MemoryShortageWatch {
   private static final long HOLD_NANOS = Duration.ofMinutes(1).toNanos();
 
   /** The figures of proc_meminfo(5), in kB. */
-  record Memory(long total, long available, long swapUsed) {
+  record Memory(long total, long free, long available, long swap, long swapFree) {
     static Memory parse(String text) {
       return new Memory(
           figure(text, "MemTotal:"),
+          figure(text, "MemFree:"),
           figure(text, "MemAvailable:"),
-          figure(text, "SwapTotal:") - figure(text, "SwapFree:"));
+          figure(text, "SwapTotal:"),
+          figure(text, "SwapFree:"));
     }
 
     private static long figure(String text, String key) {
@@ -34,20 +36,25 @@ final class MemoryShortageWatch {
       return Long.parseLong(text.substring(start, text.indexOf(" kB", start)).strip());
     }
 
-    /** Swapping begins before the page cache is used up, which counts as available. */
+    /**
+     * Without swap, the OOM killer soon ends a shortage. With it, swapping can begin before the
+     * page cache is used up, which counts as available.
+     */
     boolean isShort(Memory before) {
-      return spare() < 0 || swapUsed - before.swapUsed >= 1024;
+      boolean swapping = before.swapFree - swapFree >= 1024;
+      return swap > 0 && (available < margin() || (swapping && free < margin()));
     }
 
     /**
      * Returns when to look again: before a program that takes 2 GB a second can use up the rest.
      */
     Duration pause() {
-      return Duration.ofMillis(Math.clamp(spare() / 2048, 100, 1000));
+      return Duration.ofMillis(
+          swap == 0 ? 1000 : Math.clamp((available - margin()) / 2048, 100, 1000));
     }
 
-    private long spare() {
-      return available - 64 * 1024 - total / 32;
+    private long margin() {
+      return Math.min((64 << 10) + total / 32, 1 << 20);
     }
   }
 
@@ -55,7 +62,7 @@ final class MemoryShortageWatch {
 
   /** Watches on the calling thread for the rest of the process's life, unless it cannot help. */
   static void run(BooleanSupplier wanted) {
-    if (!ThreadScheduling.canMakeAllRealTime() || !ThreadScheduling.roundRobin(1)) {
+    if (!ThreadScheduling.canMakeAllRealTime() || !ThreadScheduling.roundRobin(2)) {
       return;
     }
     byte[] buffer = new byte[1024];
@@ -69,21 +76,22 @@ final class MemoryShortageWatch {
         long now = System.nanoTime();
         endNanos = memory.isShort(before) ? now + HOLD_NANOS : endNanos;
         boolean raise = endNanos - now > 0 && wanted.getAsBoolean();
+        boolean wasRaised = raised;
         if (raise || raised) {
-          ThreadScheduling.makeAllRealTime(raise);
+          raised = !ThreadScheduling.makeAllRealTime(raise) || raise;
         }
-        if (raise && !raised) {
+        if (raised != wasRaised) {
           LOG.log(
               System.Logger.Level.INFO,
-              "the machine is short of memory, with {0} MB available and {1} MB swapped out; the whole daemon has real-time priority while that lasts",
-              memory.available >> 10,
-              memory.swapUsed >> 10);
+              raised
+                  ? "memory is short, with {0} MB available: the whole daemon has real-time priority"
+                  : "the daemon has its usual priorities again, with {0} MB of memory available",
+              memory.available >> 10);
         }
-        raised = raise;
         LockSupport.parkNanos(memory.pause().toNanos());
       }
     } catch (IOException | NumberFormatException | IndexOutOfBoundsException e) {
-      ThreadScheduling.makeAllRealTime(false);
+      boolean _ = ThreadScheduling.makeAllRealTime(false);
       LOG.log(
           System.Logger.Level.WARNING,
           "/proc/meminfo cannot be read ({0}), so adverts may be late when the machine swaps",

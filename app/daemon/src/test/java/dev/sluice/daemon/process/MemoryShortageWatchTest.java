@@ -9,27 +9,25 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MemoryShortageWatchTest {
   @ParameterizedTest
   @CsvSource({
-    // In MB: installed, available, swapped out before and now; then the verdict and the pause in
-    // ms.
-    "450, 256, 0, 0, false, 100",
-    "450, 70, 0, 0, true, 100",
-    "8192, 1344, 900, 900, false, 512",
-    "8192, 1344, 900, 800, false, 512",
-    "8192, 1344, 900, 902, true, 512",
-    "8192, 300, 0, 0, true, 100",
-    "65536, 60000, 0, 0, false, 1000"
+    // In MB: installed, free, available, swap, and just swapped out; the verdict; the pause in ms.
+    "450, 200, 256, 256, 0, false, 100",
+    "450, 10, 70, 256, 0, true, 100",
+    "450, 10, 70, 0, 0, false, 1000",
+    "8192, 100, 1344, 900, 0, false, 512",
+    "8192, 100, 1344, 900, 2, true, 512",
+    "8192, 1000, 1344, 900, 2, false, 512",
+    "8192, 100, 300, 900, 0, true, 100",
+    "262144, 500, 8000, 900, 0, false, 1000"
   })
-  void memoryIsShortWhenLittleIsLeftOrTheMachineSwaps(
-      long total, long available, long before, long swapped, boolean isShort, long pause) {
-    Memory memory = memory(total, available, swapped);
+  void memoryIsShortOnlyWhereAPageMayWaitForTheSwapDisk(
+      long total, long free, long available, long swap, long swapped, boolean isShort, long pause) {
+    String text =
+        "MemTotal: %d kB\nMemFree: %d kB\nMemAvailable:   %d kB\nSwapTotal: %d kB\nSwapFree: "
+            .formatted(total << 10, free << 10, available << 10, swap << 10);
+    Memory before = Memory.parse(text + (swap << 10) + " kB\n");
+    Memory memory = Memory.parse(text + ((swap - swapped) << 10) + " kB\n");
 
-    assertThat(memory.isShort(memory(total, available, before))).isEqualTo(isShort);
+    assertThat(memory.isShort(before)).isEqualTo(isShort);
     assertThat(memory.pause()).hasMillis(pause);
-  }
-
-  private static Memory memory(long total, long available, long swapped) {
-    return Memory.parse(
-        "MemTotal: %d kB\nMemFree: 1 kB\nMemAvailable:   %d kB\nSwapTotal: %d kB\nSwapFree: %d kB\n"
-            .formatted(total << 10, available << 10, 1000 << 10, (1000 - swapped) << 10));
   }
 }

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -43,16 +44,24 @@ public final class HostToolRunner {
 
   /** Starts a program that the configuration names, with the rights that a script would have. */
   public static Process startAsScript(ProcessBuilder builder) throws IOException {
+    return startOnNewThread(() -> {
+      RootPrivileges.restore();
+      Process process = builder.start();
+      try {
+        Files.writeString(Path.of("/proc/" + process.pid() + "/oom_score_adj"), "0");
+      } catch (IOException _) {
+        // It has ended already.
+      }
+      return process;
+    });
+  }
+
+  /** A child inherits the rights and the priority of the thread that starts it. */
+  private static Process startOnNewThread(Callable<Process> starter) throws IOException {
     var start =
         new FutureTask<>(() -> {
-          RootPrivileges.restore();
-          Process process = builder.start();
-          try {
-            Files.writeString(Path.of("/proc/" + process.pid() + "/oom_score_adj"), "0");
-          } catch (IOException _) {
-            // It has ended already.
-          }
-          return process;
+          ThreadScheduling.stayOrdinary();
+          return starter.call();
         });
     Thread _ = Thread.ofPlatform().name("sluice-start").daemon().start(start);
     try {
@@ -68,7 +77,8 @@ public final class HostToolRunner {
   private static @Nullable String output(Duration timeout, List<String> command, int maxBytes) {
     try {
       Process process =
-          new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
+          startOnNewThread(
+              new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD)::start);
       // Kill the program only on a timeout. Destroying a process that has exited would close its
       // output before that is read.
       var _ =

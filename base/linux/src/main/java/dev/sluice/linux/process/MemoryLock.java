@@ -52,9 +52,14 @@ public final class MemoryLock {
    * later allocations fail. CAP_IPC_LOCK lifts the limit only in the initial user namespace.
    */
   public static boolean isUnlimited() {
-    return lines("limits").anyMatch(line -> line.matches("Max locked memory +unlimited .*"))
+    return isUnlimited("Max locked memory")
         || (Capabilities.has(Capability.IPC_LOCK)
             && lines("uid_map").allMatch(line -> line.matches(" *0 +0 +4294967295")));
+  }
+
+  /** Returns whether a line of proc_pid_limits(5) has no soft limit. */
+  static boolean isUnlimited(String limit) {
+    return lines("limits").anyMatch(line -> line.matches(limit + " +unlimited .*"));
   }
 
   /**

@@ -161,32 +161,48 @@ public final class ThreadScheduling {
   }
 
   /**
-   * Returns whether {@link #makeAllRealTime} is safe and permitted, and would not undo a policy
-   * that the operator has chosen for the process.
+   * Returns whether {@link #makeAllRealTime} is safe and permitted, and fits the policy and the
+   * limit that the operator has chosen for the process.
    */
   public static boolean canMakeAllRealTime() {
     int self = (int) ProcessHandle.current().pid();
     return isSafe()
         && PosixSpawn.resetsPriority()
+        && MemoryLock.isUnlimited("Max realtime timeout")
         && GETSCHEDULER.call(ThreadBuffers.current().errno, self) == SCHED_OTHER;
   }
 
   /**
    * Gives every ordinary thread the lowest real-time priority, which new threads inherit, or takes
-   * it back. Threads that are real-time for their own sake differ by SCHED_RESET_ON_FORK.
+   * it back. Threads that have chosen their policy differ by SCHED_RESET_ON_FORK, and keep it.
+   *
+   * @return true if no thread was left to change; until then, new ones may inherit the old policy
    */
-  public static synchronized void makeAllRealTime(boolean on) {
+  public static synchronized boolean makeAllRealTime(boolean on) {
     List<Path> threads = threads();
     ThreadBuffers scratch = ThreadBuffers.current();
     scratch.option.set(JAVA_INT, 0, on ? 1 : 0);
+    boolean settled = !threads.isEmpty();
     for (Path task : threads) {
       int thread = Integer.parseInt(task.getFileName().toString());
       if (GETSCHEDULER.call(scratch.errno, thread) == (on ? SCHED_OTHER : SCHED_RR)) {
-        // The thread may have ended meanwhile.
+        settled = false;
         int _ =
             SETSCHEDULER.call(
                 scratch.errno, thread, on ? SCHED_RR : SCHED_OTHER, address(scratch.option));
       }
+    }
+    return settled;
+  }
+
+  /** Exempts the calling thread, and what it starts, from {@link #makeAllRealTime}. */
+  static synchronized void stayOrdinary() {
+    if (PosixSpawn.resetsPriority()) {
+      ThreadBuffers scratch = ThreadBuffers.current();
+      scratch.option.set(JAVA_INT, 0, 0);
+      int _ =
+          SETSCHEDULER.call(
+              scratch.errno, 0, SCHED_OTHER | SCHED_RESET_ON_FORK, address(scratch.option));
     }
   }
 

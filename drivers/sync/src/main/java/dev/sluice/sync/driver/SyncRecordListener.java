@@ -73,8 +73,8 @@ final class SyncRecordListener {
   /** How long a takeover may wait for the import. The plane's own wait covers what comes later. */
   private static final long IMPORT_TIMEOUT_NANOS = 10_000_000;
 
-  /** The lowest real-time priority, so that VRRP and BFD take precedence. */
-  private static final int REAL_TIME_PRIORITY = 1;
+  /** Below VRRP and BFD, and above the priority that all threads have while memory is short. */
+  private static final int REAL_TIME_PRIORITY = 2;
 
   final int port;
   private final SyncDriverContext context;
