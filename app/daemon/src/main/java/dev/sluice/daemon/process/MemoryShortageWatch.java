@@ -1,5 +1,8 @@
 package dev.sluice.daemon.process;
 
+import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.Sysctl;
+import dev.sluice.linux.TemporarySysctls;
 import dev.sluice.linux.process.ThreadScheduling;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -19,6 +22,8 @@ final class MemoryShortageWatch {
 
   /** A program that has taken all memory often does so again after its restart. */
   private static final long HOLD_NANOS = Duration.ofMinutes(1).toNanos();
+
+  private static final long MIN_FREE_KILOBYTES = 16_384;
 
   /** The figures of proc_meminfo(5), in kB. */
   record Memory(long total, long free, long available, long swap, long swapFree) {
@@ -70,9 +75,14 @@ final class MemoryShortageWatch {
       Memory memory = read(file, buffer);
       long endNanos = System.nanoTime();
       boolean raised = false;
+      boolean reserved = false;
       while (true) {
         Memory before = memory;
         memory = read(file, buffer);
+        if (memory.swap > 0 && !reserved && wanted.getAsBoolean()) {
+          reserved = true;
+          enlargeReserve();
+        }
         long now = System.nanoTime();
         endNanos = memory.isShort(before) ? now + HOLD_NANOS : endNanos;
         boolean raise = endNanos - now > 0 && wanted.getAsBoolean();
@@ -95,6 +105,23 @@ final class MemoryShortageWatch {
       LOG.log(
           System.Logger.Level.WARNING,
           "/proc/meminfo cannot be read ({0}), so adverts may be late when the machine swaps",
+          e.getMessage());
+    }
+  }
+
+  /** The reserve is half of this setting. A young JVM outgrows that of a machine with 512 MB. */
+  private static void enlargeReserve() {
+    String name = "vm.min_free_kbytes";
+    try {
+      if (Sysctl.read(name).filter(now -> Long.parseLong(now) < MIN_FREE_KILOBYTES).isPresent()) {
+        TemporarySysctls.set(name, String.valueOf(MIN_FREE_KILOBYTES));
+      }
+    } catch (SyscallException e) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "adverts may be late when the machine swaps, until you set {0}={1}: {2}",
+          name,
+          String.valueOf(MIN_FREE_KILOBYTES),
           e.getMessage());
     }
   }
