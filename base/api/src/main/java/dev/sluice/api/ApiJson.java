@@ -25,15 +25,44 @@ import org.jspecify.annotations.Nullable;
  * OpenEnum}). Requests from clients are not parsed here, but by the stricter {@code input} package.
  */
 public final class ApiJson {
-  private static final Jsonb JSONB =
-      Jsonb.builder()
+  private static final Jsonb JSONB = build();
+
+  private ApiJson() {}
+
+  /**
+   * The library would find all adapters through the context class loader, and load them at once,
+   * which takes a third of a command's time. The platform's loader shows it none.
+   */
+  private static Jsonb build() {
+    Thread thread = Thread.currentThread();
+    ClassLoader usual = thread.getContextClassLoader();
+    thread.setContextClassLoader(ClassLoader.getPlatformClassLoader());
+    try {
+      return Jsonb.builder()
           .add(Severity.class, new WordAdapter<>(Severity::wireName, Severity::of))
           .add(Subject.Kind.class, new WordAdapter<>(Subject.Kind::wireName, Subject.Kind::of))
           .add(ApiJson::openEnum)
+          .add(ApiJson::generated)
           .serializeNulls(true)
           .build();
+    } finally {
+      thread.setContextClassLoader(usual);
+    }
+  }
 
-  private ApiJson() {}
+  private static @Nullable JsonAdapter<?> generated(Type type, Jsonb jsonb) {
+    Class<?> adapter =
+        type instanceof Class<?> named && named.getName().startsWith("dev.sluice.")
+            ? Class.forName(named.getModule(), named.getName() + "JsonAdapter")
+            : null;
+    try {
+      return adapter == null
+          ? null
+          : ((JsonAdapter<?>) adapter.getConstructor(Jsonb.class).newInstance(jsonb)).nullSafe();
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("cannot create " + adapter, e);
+    }
+  }
 
   private static @Nullable JsonAdapter<?> openEnum(Type type, Jsonb jsonb) {
     return type instanceof Class<?> named && OpenEnum.class.isAssignableFrom(named)

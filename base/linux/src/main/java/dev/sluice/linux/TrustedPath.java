@@ -10,6 +10,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /**
@@ -67,7 +68,7 @@ public final class TrustedPath {
   private static Path follow(Path root, Path path, boolean checkGroupWrite) throws IOException {
     // In a user namespace, the host's root may appear as "nobody", so the owner of / is trusted
     // too.
-    Set<Object> trusted = Set.copyOf(List.of(0, UnixAccounts.effectiveUid(), owner(TOP)));
+    Set<Object> trusted = Set.copyOf(List.of(0, owner(TOP)));
     Deque<Path> remaining = new ArrayDeque<>();
     path.toAbsolutePath().forEach(remaining::add);
     Path at = root;
@@ -87,7 +88,9 @@ public final class TrustedPath {
         at = next;
         continue;
       }
-      if (!trusted.contains(attributes.get("uid"))) {
+      // The first call into the C library takes a third of a command's time, so it comes last.
+      Object uid = attributes.get("uid");
+      if (!trusted.contains(uid) && !Objects.equals(uid, UnixAccounts.effectiveUid())) {
         throw new ForeignPathException(
             next + " belongs to " + Files.getOwner(next, LinkOption.NOFOLLOW_LINKS).getName());
       }

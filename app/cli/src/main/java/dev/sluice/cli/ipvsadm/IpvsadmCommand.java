@@ -86,6 +86,10 @@ public final class IpvsadmCommand {
   int run(List<String> words) {
     try {
       ParsedIpvsadmCommand command = IpvsadmParser.parse(words, names);
+      // The switch in execute would first generate a class, and scripts make many changes.
+      if (command instanceof ParsedIpvsadmCommand.Change single) {
+        return change(single.change());
+      }
       boolean printed =
           IpvsadmListingRenderer.isFormattedByDaemon(command) && table.print(words, terminal.out());
       return printed ? ExitCode.OK : execute(command);

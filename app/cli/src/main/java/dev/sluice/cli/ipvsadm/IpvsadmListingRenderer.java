@@ -48,22 +48,13 @@ public final class IpvsadmListingRenderer {
 
   /** Returns whether the daemon formats the output of this command. */
   static boolean isFormattedByDaemon(ParsedIpvsadmCommand command) {
-    return switch (command) {
-      case ParsedIpvsadmCommand.List list ->
-          list.numeric()
-              && list.only() == null
-              && (list.subject() == ParsedIpvsadmCommand.Subject.TABLE
-                  || list.subject() == ParsedIpvsadmCommand.Subject.CONNECTIONS);
-      case ParsedIpvsadmCommand.Save save -> save.numeric();
-      case ParsedIpvsadmCommand.Change _,
-          ParsedIpvsadmCommand.LocalAddresses _,
-          ParsedIpvsadmCommand.Restore _,
-          ParsedIpvsadmCommand.StartDaemon _,
-          ParsedIpvsadmCommand.StopDaemon _,
-          ParsedIpvsadmCommand.Help _,
-          ParsedIpvsadmCommand.Version _ ->
-          false;
-    };
+    // A switch over types would first generate a class, which slows every call of the command.
+    return command instanceof ParsedIpvsadmCommand.List list
+        ? list.numeric()
+            && list.only() == null
+            && (list.subject() == ParsedIpvsadmCommand.Subject.TABLE
+                || list.subject() == ParsedIpvsadmCommand.Subject.CONNECTIONS)
+        : command instanceof ParsedIpvsadmCommand.Save save && save.numeric();
   }
 
   /** Read-only access to the table from inside the daemon. */
