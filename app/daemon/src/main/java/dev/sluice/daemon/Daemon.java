@@ -113,7 +113,7 @@ public final class Daemon {
     } catch (StartException e) {
       // The operator must see the reason on stderr even if the log goes to syslog.
       LOG.log(System.Logger.Level.ERROR, e.getMessage());
-      if (options.logTarget() != RunOptions.LogTarget.STDERR) {
+      if (!options.logTarget().console() && !LoggingSetup.hasJournal()) {
         System.err.println("sluice: " + e.getMessage());
       }
       return e.exitCode();

@@ -11,7 +11,6 @@ import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.ProcessCommandLine;
 import dev.sluice.cli.command.Terminal;
 import dev.sluice.daemon.process.RunOptions;
-import dev.sluice.daemon.process.RunOptions.LogTarget;
 import dev.sluice.daemon.process.StartLog;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.FileError;
@@ -146,9 +145,10 @@ final class BackgroundLauncher {
    */
   static List<String> arguments(RunOptions options) {
     List<String> words = new ArrayList<>(List.of("-n"));
-    if (options.logTarget() == LogTarget.STDERR) {
+    if (options.logTarget().console()) {
       words.add("-l");
     }
+    add(words, "-S", options.logTarget().facility());
     add(words, "-f", options.configFile());
     add(words, "-p", options.pidFile());
     options.childPidFiles().forEach(file -> add(words, "--vrrp_pid", file));

@@ -143,7 +143,9 @@ public final class KeepalivedCommand {
         OptionParsers.xdpMode(options.xdpMode()),
         OptionParsers.logLevel(
             options.logLevel(), options.logDetail() > 1 ? Level.DEBUG : Level.INFO),
-        console ? LogTarget.STDERR : LogTarget.SYSLOG,
+        options.logFacility() != null
+            ? new LogTarget(console, options.logFacility())
+            : console ? LogTarget.STDERR : LogTarget.SYSLOG,
         options.vrrp(),
         options.checkers(),
         pid,

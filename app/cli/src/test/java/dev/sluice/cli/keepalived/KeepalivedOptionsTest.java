@@ -150,6 +150,16 @@ class KeepalivedOptionsTest {
   }
 
   @Test
+  void aFacilitySendsTheLogToSyslogToo() throws BadLineException {
+    RuntimeDir runtime = RuntimeDir.of(null, Map.of());
+    assertThat(KeepalivedCommand.runOptions(parse("-nl -S 0"), runtime).logTarget())
+        .isEqualTo(new LogTarget(true, "local0"));
+    assertThat(KeepalivedCommand.runOptions(parse("--log-facility=user"), runtime).logTarget())
+        .isEqualTo(new LogTarget(false, "user"));
+    assertThat(parse("-S 8").ignoredOptions()).singleElement().asString().contains("0 to 7");
+  }
+
+  @Test
   void withoutLTheLogGoesToSyslog() throws BadLineException {
     RuntimeDir runtime = RuntimeDir.of(null, Map.of());
     assertThat(KeepalivedCommand.runOptions(parse("-n"), runtime).logTarget())

@@ -55,10 +55,14 @@ public record RunOptions(
     NONE
   }
 
-  /** The destination of the log. */
-  public enum LogTarget {
-    STDERR,
-    SYSLOG
+  /**
+   * The destinations of the log.
+   *
+   * @param facility the name of a syslog facility, or null for no syslog
+   */
+  public record LogTarget(boolean console, @Nullable String facility) {
+    public static final LogTarget STDERR = new LogTarget(true, null);
+    public static final LogTarget SYSLOG = new LogTarget(false, "daemon");
   }
 
   /**

@@ -1,16 +1,18 @@
 package dev.sluice.linux.socket;
 
+import dev.sluice.linux.Errno;
 import java.nio.charset.StandardCharsets;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Arrays;
 import java.util.Locale;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * Sends the daemon's log lines to the datagram socket of the local syslog daemon. The format is
- * that of RFC 3164 without the host name, which the syslog daemon adds. Sending never blocks; a
- * line that cannot be delivered is dropped and counted. Thread-safe.
+ * that of RFC 3164 without the host name, which the syslog daemon adds. A line waits up to a second
+ * for a busy receiver. If it cannot be delivered, it is dropped and counted. Thread-safe.
  */
 public final class SyslogSender implements AutoCloseable {
   /** Facility of system daemons. */
@@ -25,15 +27,27 @@ public final class SyslogSender implements AutoCloseable {
    */
   private static final int MAX_MESSAGE_BYTES = 2048;
 
+  private static final int MAX_WAIT_MILLIS = 1000;
+
   private final UnixDatagramSender socket;
   private final int facility;
   private final String tag;
   private long lost;
+  private boolean stalled;
 
   private SyslogSender(String path, int facility, String program) {
     socket = new UnixDatagramSender(path);
     this.facility = facility;
     tag = program + "[" + ProcessHandle.current().pid() + "]: ";
+  }
+
+  /** Returns the number of {@code user}, {@code daemon}, or {@code local0} to {@code local7}. */
+  public static int facility(String name) {
+    return switch (name) {
+      case "user" -> 1;
+      case "daemon" -> DAEMON;
+      default -> 16 + Integer.parseInt(name.substring("local".length()));
+    };
   }
 
   /** Opens a sender for the host's syslog socket, /dev/log. */
@@ -54,9 +68,15 @@ public final class SyslogSender implements AutoCloseable {
   public synchronized void log(int severity, String line) {
     String header = header(severity, LocalDateTime.now(ZoneId.systemDefault()));
     byte[] bytes = (header + line).getBytes(StandardCharsets.UTF_8);
-    if (socket.send(
-            bytes.length <= MAX_MESSAGE_BYTES ? bytes : Arrays.copyOf(bytes, MAX_MESSAGE_BYTES))
-        < 0) {
+    bytes = bytes.length <= MAX_MESSAGE_BYTES ? bytes : Arrays.copyOf(bytes, MAX_MESSAGE_BYTES);
+    int result = socket.send(bytes);
+    // The receiver's queue holds as few as ten lines, and an outage produces more at once.
+    for (int i = 0; result == -Errno.EAGAIN && !stalled && i < MAX_WAIT_MILLIS; i++) {
+      LockSupport.parkNanos(1_000_000);
+      result = socket.send(bytes);
+    }
+    stalled = result < 0;
+    if (stalled) {
       lost++;
     }
   }

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param bfd whether BFD sessions run; false with {@code -B}
  * @param foreground {@code -n}
  * @param logConsole {@code -l}
+ * @param logFacility the name of the syslog facility that {@code -S} selects, or null
  * @param logDetail how often {@code -D} was given
  * @param pidFile the pid file as written, or null for the one in the runtime directory
  * @param keepPlane {@code -I} or {@code --keep-plane}
@@ -39,6 +40,7 @@ public record KeepalivedOptions(
     boolean bfd,
     boolean foreground,
     boolean logConsole,
+    @Nullable String logFacility,
     int logDetail,
     @Nullable String pidFile,
     boolean keepPlane,
@@ -148,6 +150,7 @@ public record KeepalivedOptions(
     private boolean withoutBfd;
     private boolean foreground;
     private boolean logConsole;
+    private @Nullable String logFacility;
     private int logDetail;
     private @Nullable String pidFile;
     private boolean keepPlane;
@@ -173,6 +176,7 @@ public record KeepalivedOptions(
         case "all" -> onlyVrrp = onlyCheckers = true;
         case "dont-fork" -> foreground = true;
         case "log-console" -> logConsole = true;
+        case "log-facility" -> logFacility = facility(String.valueOf(value));
         case "log-detail" -> logDetail++;
         case "pid" -> pidFile = value;
         case "vrrp_pid", "checkers_pid", "bfd_pid" -> childPidFiles.add(String.valueOf(value));
@@ -207,6 +211,17 @@ public record KeepalivedOptions(
       }
     }
 
+    /** keepalived starts with an invalid facility too. */
+    private @Nullable String facility(String value) {
+      String name = value.matches("[0-7]") ? "local" + value : value;
+      if (name.matches("local[0-7]|user|daemon")) {
+        return name;
+      }
+      ignoredOptions.add(
+          "-S " + value + " changes nothing: write 0 to 7, local0 to local7, user or daemon");
+      return logFacility;
+    }
+
     /**
      * Returns the action to keep. {@code --help} and {@code --version} take precedence over later
      * options.
@@ -222,8 +237,7 @@ public record KeepalivedOptions(
             case "core-dump", "core-dump-pattern", "no-mem-check", "perf", "debug" ->
                 "it is about keepalived's C code";
             case "umask" -> "write 'umask' in global_defs instead";
-            case "log-facility", "no-syslog" ->
-                "sluice logs to syslog with a fixed facility, or with -n -l to the console";
+            case "no-syslog" -> "with -n -l, and without -S, sluice logs only to the console";
             case "dump-conf" -> "SIGUSR1 writes the configuration to a file";
             case "address-monitoring" -> "sluice does not log the addresses of other programs";
             case "dont-release-vrrp" -> "a stop always removes the VIPs";
@@ -243,6 +257,7 @@ public record KeepalivedOptions(
           !withoutBfd,
           foreground,
           logConsole,
+          logFacility,
           logDetail,
           pidFile,
           keepPlane,
