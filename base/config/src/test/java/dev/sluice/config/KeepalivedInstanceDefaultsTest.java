@@ -38,6 +38,26 @@ class KeepalivedInstanceDefaultsTest {
   }
 
   @Test
+  void theSourceOfAVirtualRouteIsNotDeprecatedUnlessAServiceUsesIt() {
+    forwards = false;
+    String route = "virtual_routes {\n 2001:db8::/64 dev eth0 src 2001:db8::10\n }";
+    String servers = " {\n protocol TCP\n real_server 2001:db8::21 80 {\n }\n}\n";
+    String group = "virtual_server_group g {\n 2001:db8::1-20 80\n}\nvirtual_server group g";
+
+    assertThat(address("", route, "2001:db8::10/64").preferredLifetime()).isPositive();
+    assertThat(address("", route, "2001:db8::10/64 preferred_lft 0").preferredLifetime()).isZero();
+    for (VirtualAddress deprecated :
+        List.of(
+            address("", route, "2001:db8::11/64"),
+            address("", route, "2001:db8::10/128"),
+            address("virtual_server 2001:db8::10 80" + servers, route, "2001:db8::10/64"),
+            address("virtual_server fwmark 7" + servers, route, "2001:db8::10/64"),
+            address(group + servers, route, "2001:db8::10/64"))) {
+      assertThat(deprecated.preferredLifetime()).isNull();
+    }
+  }
+
+  @Test
   void aScriptThatRunsOnResigningKeepsTheSkewTime() {
     for (String keyword : List.of("notify_stop", "notify_fault", "notify")) {
       assertThat(timing("", keyword + " /bin/release").fastRelease()).as(keyword).isFalse();

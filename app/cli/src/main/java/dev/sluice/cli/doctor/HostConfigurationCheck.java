@@ -50,6 +50,7 @@ final class HostConfigurationCheck {
     check.checkScripts();
     check.configuration.vrrpInstances().forEach(check::checkInstance);
     check.checkVipsOnLoopback();
+    check.findings.addAll(VipNetworkCheck.examine(check.configuration, facts.kernel()));
     check.checkNonlocalBind();
     return check.findings;
   }

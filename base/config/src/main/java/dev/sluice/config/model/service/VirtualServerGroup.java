@@ -34,6 +34,16 @@ public record VirtualServerGroup(String name, List<Entry> entries) {
     return sum;
   }
 
+  /** Returns whether a range contains this address, or a firewall mark could select it. */
+  public boolean mayContain(InetAddress address) {
+    return entries.stream()
+        .anyMatch(entry ->
+            !(entry instanceof Entry.Range(var first, var last, var _))
+                || (first.getClass() == address.getClass()
+                    && number(first).compareTo(number(address)) <= 0
+                    && number(address).compareTo(number(last)) <= 0));
+  }
+
   /**
    * Expands the entries to service keys, in order and up to {@link #MAX_SERVICES}.
    *

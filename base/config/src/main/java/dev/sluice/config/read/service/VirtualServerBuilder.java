@@ -102,4 +102,9 @@ public final class VirtualServerBuilder extends BlockValues {
   public boolean hasAddress(InetAddress address) {
     return head instanceof Head.Address named && named.address().equals(address);
   }
+
+  /** Returns whether a firewall mark selects the service's packets. */
+  public boolean hasMark() {
+    return head instanceof Head.Mark;
+  }
 }

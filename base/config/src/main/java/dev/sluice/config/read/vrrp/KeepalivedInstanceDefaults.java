@@ -11,6 +11,7 @@ import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.ParseContext;
 import dev.sluice.config.table.ParsedValues;
 import java.net.Inet6Address;
+import java.net.InetAddress;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +50,26 @@ final class KeepalivedInstanceDefaults {
 
   private static boolean runsScriptOnResigning(ParsedValues block) {
     return block.has(NOTIFY_STOP) || block.has(NOTIFY_FAULT) || block.has(NOTIFY);
+  }
+
+  /**
+   * Keeps an IPv6 address from being deprecated if a virtual route names it as the source. The
+   * subnet's own route often wins over that route, and then the kernel chooses. keepalived
+   * deprecates a host address too.
+   */
+  VirtualAddress keepSourceAddress(VirtualAddress vip) {
+    InetAddress address = vip.address();
+    boolean source =
+        config.cluster == null
+            && address instanceof Inet6Address
+            && vip.prefixLength() < 128
+            && vip.preferredLifetime() == null
+            && config.instances.values().stream()
+                .flatMap(b -> b.all(VirtualAddressKeywords.VIRTUAL_ROUTES).stream())
+                .anyMatch(route -> address.equals(route.source()))
+            && config.virtualServers.stream().noneMatch(s -> s.hasAddress(address) || s.hasMark())
+            && config.serverGroups.values().stream().noneMatch(g -> g.build().mayContain(address));
+    return source ? vip.preferredFor(FOREVER) : vip;
   }
 
   /**

@@ -50,7 +50,7 @@ final class VirtualAddressKeywords {
           .since("2.4")
           .meaning("The instance intentionally has no address.");
 
-  private static final Setting<RouteSpec> VIRTUAL_ROUTES =
+  static final Setting<RouteSpec> VIRTUAL_ROUTES =
       KEYWORDS
           .list("virtual_routes", "ROUTE", args -> RouteLineParser.read(args, null))
           .meaning("Routes that exist while MASTER.");

@@ -135,6 +135,8 @@ final class VrrpInstanceResolver {
     keepalivedDefaults.keepSkewForScripts(b, trackers.groupOf(b.name), peers.size());
     addresses.replaceAll(address -> keepalivedDefaults.keepGatewayAddress(b, address));
     excluded.replaceAll(address -> keepalivedDefaults.keepGatewayAddress(b, address));
+    addresses.replaceAll(keepalivedDefaults::keepSourceAddress);
+    excluded.replaceAll(keepalivedDefaults::keepSourceAddress);
     boolean nopreempt = nopreempt(b, master, priority);
     Duration delay = preemptDelay(b, master, nopreempt, strict);
     int adverts = b.get(DOWN_TIMER_ADVERTS);
