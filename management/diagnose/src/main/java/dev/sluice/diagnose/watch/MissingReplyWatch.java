@@ -56,6 +56,9 @@ final class MissingReplyWatch {
   private final ConnectionOutcomeMeter traffic;
   private final Map<VirtualServer.Key, Episode> episodes = new LinkedHashMap<>();
 
+  /** The data plane's count of fragments without a first one, or -1 while there is no episode. */
+  private long fragmentCount = -1;
+
   private static final class Episode {
     final long firstSecond;
 
@@ -72,6 +75,9 @@ final class MissingReplyWatch {
 
     /** The servers that have had clients during the episode and sent nothing. */
     List<RealKey> silent = List.of();
+
+    /** The fragments that the data plane could not assign during the episode, for any address. */
+    long earlyFragments;
 
     Episode(long firstSecond, Map<RealKey, DataPlane.Counters> before, boolean servedBefore) {
       this.servedBefore = servedBefore;
@@ -106,6 +112,13 @@ final class MissingReplyWatch {
                 traffic.recent(service, QUIET_SECONDS).served() > 0));
       }
     }
+    long before = fragmentCount;
+    fragmentCount =
+        episodes.keySet().stream().anyMatch(service -> service.protocol() == Protocol.UDP)
+            ? plane.status().verdicts().getOrDefault("fragment", 0L)
+            : -1;
+    long early = before < 0 ? 0 : Math.max(0, fragmentCount - before);
+    episodes.values().forEach(episode -> episode.earlyFragments += early);
     episodes.entrySet().removeIf(entry -> !advance(entry.getKey(), entry.getValue(), plane));
   }
 
@@ -202,6 +215,7 @@ final class MissingReplyWatch {
     // Silence alone may be a protocol without replies, or a scan of an idle service.
     boolean mayBeOneWay =
         udp && counts.refused() == 0 && counts.served() == 0 && !episode.servedBefore;
+    boolean fragments = udp && !refused && 2 * episode.earlyFragments >= counts.unanswered();
     long seconds = traffic.seconds() - episode.firstSecond + 1;
     String summary =
         "%s: %d of %d %s in the last %s %s%s"
@@ -212,9 +226,16 @@ final class MissingReplyWatch {
                 udp ? "UDP flows" : "connections",
                 seconds < 120 ? seconds + " s" : seconds / 60 + " min",
                 refused ? "were refused by the servers" : "got no answer through this director",
-                refused ? "" : silentServers(service, episode.silent, names));
+                fragments
+                    ? "; meanwhile %d IP fragments arrived early, before the first one of their datagram"
+                        .formatted(episode.earlyFragments)
+                    : refused ? "" : silentServers(service, episode.silent, names));
     Subject subject = names.subject(service);
-    String remedy = remedy(service, refused, mayBeOneWay);
+    String remedy =
+        (fragments
+                ? "the eBPF data plane loses such datagrams: make them smaller, or write 'lvs_plane ipvs' in global_defs and restart; if the fragments are not this service's, then "
+                : "")
+            + remedy(service, refused, mayBeOneWay);
     return mayBeOneWay
         ? ProblemCode.UDP_REPLIES_MISSING.of(subject, summary, remedy)
         : ProblemCode.CLIENTS_UNANSWERED

@@ -33,6 +33,7 @@ class MissingReplyWatchTest {
   private ConnectionAttempts attempts = ConnectionAttempts.NONE;
   private long flows;
   private long replies;
+  private long fragments = 1000;
 
   private final DataPlane plane =
       (DataPlane)
@@ -44,6 +45,9 @@ class MissingReplyWatchTest {
                     case "areAttemptsLate" -> false;
                     case "attempts" -> Map.of(VPN, attempts);
                     case "isProxying" -> false;
+                    case "status" ->
+                        new DataPlane.Status(
+                            "xdp", "tc", false, List.of(), Map.of("fragment", fragments), 0);
                     case "sampledCounters" ->
                         List.of(
                             new DataPlane.ServiceCounters(
@@ -100,9 +104,23 @@ class MissingReplyWatchTest {
     assertThat(life.problem().severity()).isEqualTo(Severity.CRITICAL);
     assertThat(life.problem().summary())
         .contains("40 of 40 UDP flows", "nothing came from 192.0.2.21:80");
-    assertThat(life.problem().remedy()).contains("gateway").doesNotContain("'ops'");
+    assertThat(life.problem().remedy()).contains("gateway").doesNotContain("'ops'", "fragments");
     pass(7, 10, 10, 0);
     life.assertEnded();
+  }
+
+  @Test
+  void earlyFragmentsAreNamedBeforeTheServers() {
+    pass(10, 10, 10, 0);
+    for (int second = 0; second < 5; second++) {
+      fragments += 10;
+      pass(1, 10, 0, 0);
+    }
+    Problem problem = problems().getFirst();
+    assertThat(problem.summary())
+        .contains("IP fragments arrived early")
+        .doesNotContain("nothing came");
+    assertThat(problem.remedy()).contains("lvs_plane ipvs");
   }
 
   @Test
