@@ -44,6 +44,7 @@ rest       hcloud-cli            hcloud                hcloud
 rest       iperf3                iperf3                iperf3
 rest       ipvsadm               ipvsadm               ipvsadm
 rest       kmod                  kmod                  modprobe
+rest       ldirectord            -                     ldirectord
 rest       libnginx-mod-stream   nginx-mod-stream      /usr/lib*/nginx/modules/ngx_stream_module.so
 rest       libusrsctp-examples   -                     /usr/lib/usrsctp
 rest       logrotate             logrotate             logrotate

@@ -27,6 +27,7 @@ import dev.sluice.config.ConfigText;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.daemon.ipvs.ConfiguredWeightEditor;
 import dev.sluice.daemon.ipvs.IpvsadmService;
 import dev.sluice.daemon.journal.EventHistory;
 import dev.sluice.daemon.loop.CoreThread;
@@ -187,9 +188,18 @@ final class SubsystemRequestHandler implements CommandTextProvider.DaemonState {
       core.runAndWait(CoreThread.CHANGE_TIMEOUT_MILLIS, subsystems.plane::retryTakeover);
     }
     subsystems.plane.awaitLoaded(CoreThread.CHANGE_TIMEOUT_MILLIS);
-    IpvsAnswer response =
-        subsystems.planeGrowth.runWithRetry(
-            () -> subsystems.ipvs.change(changes), IpvsadmService::refusal);
+    var weights =
+        new ConfiguredWeightEditor(
+            subsystems.director.view(), core, subsystems.serviceChanges::executeForIpvsadm);
+    var response =
+        new IpvsAnswer(
+            weights.apply(
+                changes,
+                rest ->
+                    subsystems
+                        .planeGrowth
+                        .runWithRetry(() -> subsystems.ipvs.change(rest), IpvsadmService::refusal)
+                        .outcomes()));
     subsystems.ipvs.awaitStored();
     return response;
   }

@@ -84,7 +84,7 @@ class IpvsadmTest {
     assertThat(ipvsadm(director, "-Ln", "--stats").out())
         .containsPattern("TCP  207.175.44.110:8080 +[1-9]");
 
-    // Killed and started again it has the rules, and a good end takes them away.
+    // Killed and started again it has the rules, and after a stop too.
     daemon.kill();
     assertThat(ipvsadm(director, "-Ln").status()).isEqualTo(255);
     assertThat(answer(client, VIP)).as("without a daemon").contains("200 OK");
@@ -96,8 +96,10 @@ class IpvsadmTest {
         "-Sn");
     assertThat(answer(client, VIP)).as("after the restart\n%s", lab.logs(40)).contains("200 OK");
     daemon.terminate(Lab.AWAIT_TIMEOUT);
+    assertThat(answer(client, VIP)).as("after a stop").isEmpty();
     daemon = daemon(lab, director);
-    expect(director, 0, "", "-Sn");
+    assertThat(answer(client, VIP, 30)).as("after a start\n%s", lab.logs(40)).contains("200 OK");
+    expect(director, 0, "", "-C");
     manyAddressesByOneRoute(lab, director, client);
     daemon.terminate(Lab.AWAIT_TIMEOUT);
   }
@@ -219,7 +221,12 @@ class IpvsadmTest {
     assertThat(taken.err()).startsWith("Service already exists\n");
     ExternalCommand.Result theirs = ipvsadm(host, "-d", "-t", "10.0.1.50:80", "-r", "10.0.1.11");
     assertThat(theirs.status()).isEqualTo(255);
-    assertThat(theirs.err()).contains("belongs to the configuration");
+    assertThat(theirs.err())
+        .contains("sluice remove server 10.0.1.11:80 --service 10.0.1.50:80/tcp");
+    expect(host, 0, "", "-e", "-t", "10.0.1.50:80", "-r", "10.0.1.11", "-w", "0");
+    assertThat(ipvsadm(host, "-Sn").out()).contains("10.0.1.11:80 -g -w 0");
+    assertThat(ipvsadm(host, "-e", "-t", "10.0.1.50:80", "-r", "10.0.1.11", "-m").err())
+        .contains("sluice edit");
 
     director.configure(configuration("10.0.1.13"));
     director.reload();

@@ -30,6 +30,7 @@ final class DaemonIpvsAccess implements IpvsAccess {
       "Can't initialize ipvs: Permission denied (you must be root)";
 
   private final RuntimeDir runtime;
+  private final ServiceStartWait start = new ServiceStartWait();
 
   /**
    * Whether a daemon has responded before. If that daemon stops during a restore, the remaining
@@ -90,20 +91,33 @@ final class DaemonIpvsAccess implements IpvsAccess {
   }
 
   private <T> T withDaemon(Exchange<T> exchange, Function<IpvsAccess, T> kernelFallback) {
-    try (var daemon = ControlClient.open(runtime, requiredNetns())) {
-      daemonResponded = true;
-      return exchange.run(daemon);
-    } catch (RefusedException e) {
-      throw new CommandException(
-          IpvsadmUsageException.REFUSED, "sluice: the daemon answers: " + e.getMessage());
-    } catch (NoDaemonException e) {
-      if (e.absent() && !daemonResponded) {
-        return kernelFallback.apply(new KernelIpvsAccess(runtime, String.valueOf(e.getMessage())));
+    while (true) {
+      try (var daemon = ControlClient.open(runtime, requiredNetns())) {
+        daemonResponded = true;
+        return exchange.run(daemon);
+      } catch (RefusedException e) {
+        if (!awaitService()) {
+          throw new CommandException(
+              IpvsadmUsageException.REFUSED, "sluice: the daemon answers: " + e.getMessage());
+        }
+      } catch (NoDaemonException e) {
+        if (e.absent() && awaitService()) {
+          continue;
+        }
+        if (e.absent() && !daemonResponded) {
+          return kernelFallback.apply(
+              new KernelIpvsAccess(runtime, String.valueOf(e.getMessage())));
+        }
+        throw e.forbidden()
+            ? new CommandException(
+                IpvsadmUsageException.USAGE, PERMISSION_DENIED + "\nsluice: " + e.getMessage())
+            : new CommandException(
+                IpvsadmUsageException.REFUSED, NO_DAEMON_PREFIX + e.getMessage());
       }
-      throw e.forbidden()
-          ? new CommandException(
-              IpvsadmUsageException.USAGE, PERMISSION_DENIED + "\nsluice: " + e.getMessage())
-          : new CommandException(IpvsadmUsageException.REFUSED, NO_DAEMON_PREFIX + e.getMessage());
     }
+  }
+
+  private boolean awaitService() {
+    return ControlClient.isService(runtime) && start.awaitNextAttempt();
   }
 }

@@ -36,6 +36,7 @@ final class IpvsadmRuleRestorer {
   private final NameLookup names;
   private final PrintStream err;
   private final List<Rule> rules = new ArrayList<>();
+  private boolean hasRules;
   private int lineNumber;
   private int exitCode = ExitCode.OK;
 
@@ -56,9 +57,17 @@ final class IpvsadmRuleRestorer {
           sendBatch();
           return exitCode;
         }
-        if (rules.size() >= MAX_BATCH_SIZE || !in.ready()) {
+        // Sent alone, a service would not count as part of a restore.
+        boolean loneService =
+            rules.size() == 1
+                && rules.getFirst().change().operation() == IpvsChange.Operation.ADD_SERVICE;
+        if (rules.size() >= MAX_BATCH_SIZE || (!in.ready() && !loneService)) {
           sendBatch();
         }
+      }
+      if (!hasRules) {
+        // After a restart, this ends the services of a file that has been emptied.
+        var _ = table.change(List.of());
       }
       sendBatch();
       return exitCode;
@@ -112,6 +121,7 @@ final class IpvsadmRuleRestorer {
     }
     try {
       rules.add(new Rule(lineNumber, line, change(words)));
+      hasRules = true;
       return true;
     } catch (IpvsadmUsageException e) {
       exitCode = e.exitCode();

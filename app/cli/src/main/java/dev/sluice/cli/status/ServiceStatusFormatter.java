@@ -142,7 +142,7 @@ public final class ServiceStatusFormatter {
       words.add(o.added() ? "added" : "removed");
     }
     if (o.weight() != null) {
-      words.add("weight " + o.weight());
+      words.add("weight " + o.weight() + (o.fileWeight() == null ? "" : " by ipvsadm"));
     }
     if (o.admin() != null) {
       ServiceChange.Then then = o.then();

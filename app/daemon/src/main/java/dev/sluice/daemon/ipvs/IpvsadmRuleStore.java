@@ -3,6 +3,7 @@ package dev.sluice.daemon.ipvs;
 import dev.sluice.api.ApiJson;
 import dev.sluice.api.ipvs.IpvsChange;
 import dev.sluice.api.ipvs.IpvsDaemon;
+import dev.sluice.api.ipvs.IpvsKey;
 import dev.sluice.api.ipvs.IpvsRules;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the services, timeouts and sync daemons that were set up with ipvsadm, so that the next
- * daemon can restore them after this one is killed.
+ * daemon can restore them.
  *
  * <p>Each network namespace has one JSON file in the state directory. The file records the boot ID
  * and is ignored after a reboot, which also clears the kernel's own IPVS rules. {@link
@@ -97,8 +98,8 @@ public final class IpvsadmRuleStore {
         "lvs_flush: dropped {0} services that were added with ipvsadm",
         before.rules().size());
     List<IpvsDaemon> daemons = Objects.requireNonNullElse(before.daemons(), List.of());
-    save(IpvsadmServiceTable.empty(), before.timeouts(), daemons);
-    return new IpvsRules(bootId, List.of(), before.timeouts(), daemons);
+    save(IpvsadmServiceTable.empty(), before.timeouts(), daemons, List.of(), false);
+    return new IpvsRules(bootId, List.of(), before.timeouts(), daemons, null, null);
   }
 
   private static IpvsRules parse(String json) {
@@ -114,15 +115,17 @@ public final class IpvsadmRuleStore {
 
   /** Replaces the stored rules in the background. If the write fails, {@link #tick} retries it. */
   void save(
-      IpvsadmServiceTable table, IpvsChange.@Nullable Timeouts timeouts, List<IpvsDaemon> daemons) {
+      IpvsadmServiceTable table,
+      IpvsChange.@Nullable Timeouts timeouts,
+      List<IpvsDaemon> daemons,
+      List<IpvsKey> restored,
+      boolean stopped) {
     boolean empty = table.rules().isEmpty() && timeouts == null && daemons.isEmpty();
     file.save(
-        empty ? null : ApiJson.toJson(new IpvsRules(bootId, table.rules(), timeouts, daemons)));
-  }
-
-  /** Deletes the file. */
-  void clear() {
-    file.save(null);
+        empty
+            ? null
+            : ApiJson.toJson(
+                new IpvsRules(bootId, table.rules(), timeouts, daemons, restored, stopped)));
   }
 
   /** Retries a failed write, because a full disk may have free space again. */

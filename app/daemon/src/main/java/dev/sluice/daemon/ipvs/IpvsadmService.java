@@ -32,8 +32,10 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -43,12 +45,12 @@ import org.jspecify.annotations.Nullable;
  * lists services and connections, and applies changes.
  *
  * <p>Listings include the configured services and the <em>manual</em> services, which were added
- * with ipvsadm. Only manual services can be edited. A change is validated by {@link
+ * with ipvsadm. Only manual services are edited here. A change is validated by {@link
  * IpvsadmRuleValidator}, applied to an immutable {@link IpvsadmServiceTable}, and passed to the
  * director, which gives the plane a new table. A change that does not fit into the plane is rolled
- * back. {@link IpvsadmRuleStore} saves the manual rules, so that they survive a kill of the daemon.
- * When the kernel's IPVS forwards, {@link IpvsadmChangeDispatcher} sends some changes directly to
- * the kernel.
+ * back. {@link IpvsadmRuleStore} saves the manual rules, so that they last until a reboot. When the
+ * kernel's IPVS forwards, {@link IpvsadmChangeDispatcher} sends some changes directly to the
+ * kernel.
  *
  * <p>All state belongs to the core thread. {@link #change} and the listing methods are called on
  * the thread that serves the request, and submit their work to the core thread. A listing is
@@ -66,11 +68,15 @@ public final class IpvsadmService implements IpvsStatisticsSource {
   private final PlaneOpener opener;
   private final CoreExecutor core;
   private final RateEstimatorTable estimators = new RateEstimatorTable();
+  private final RestoredServices restored = new RestoredServices();
   private final IpvsListingBuilder listings;
   private final IpvsadmRuleValidator validator;
   private final SyncDaemonManager syncDaemons;
   private final BooleanSupplier usesKernelIpvs;
   private IpvsadmServiceTable manualRules = IpvsadmServiceTable.empty();
+
+  /** Whether the stored rules have been read, so that a stop may replace them. */
+  private boolean started;
 
   /** The timeouts from {@code ipvsadm --set}, or null if none were set. */
   private IpvsChange.@Nullable Timeouts timeouts;
@@ -118,7 +124,7 @@ public final class IpvsadmService implements IpvsStatisticsSource {
   }
 
   /**
-   * Restores the manual rules, timeouts and sync daemons of a killed daemon.
+   * Restores the manual rules, timeouts and sync daemons of the previous daemon.
    *
    * <p>The plane receives the rules together with the first configuration, or with the next change
    * if the daemon has no configuration. A table that was applied earlier would remove either the
@@ -127,13 +133,21 @@ public final class IpvsadmService implements IpvsStatisticsSource {
    * @param flush whether to drop the stored services instead ({@code lvs_flush})
    */
   public void start(boolean flush) {
+    started = true;
     IpvsRules stored = flush ? store.flush() : store.load();
     if (stored == null) {
       return;
     }
     manualRules = IpvsadmServiceTable.of(stored.rules());
     timeouts = stored.timeouts();
+    boolean stopped = Boolean.TRUE.equals(stored.stopped());
+    // An older version has not noted which services came from a file, and lost all at a restart.
+    List<IpvsKey> all = stored.rules().stream().map(rule -> rule.service().key()).toList();
+    restored.start(Objects.requireNonNullElse(stored.restored(), all), stopped, System.nanoTime());
     syncDaemons.restore(stored.daemons() == null ? List.of() : stored.daemons());
+    if (stopped) {
+      save(false);
+    }
     LOG.log(
         System.Logger.Level.INFO,
         "restored {0} services that were added with ipvsadm",
@@ -174,7 +188,7 @@ public final class IpvsadmService implements IpvsStatisticsSource {
    */
   public IpvsAnswer change(List<IpvsChange> changes) {
     if (!usesKernelIpvs.getAsBoolean()) {
-      return new IpvsAnswer(core.call(() -> applyToDaemon(changes)));
+      return new IpvsAnswer(core.call(() -> applyAndSave(changes, this::applyToDaemon)));
     }
     Predicate<IpvsKey> isManaged = key -> configured(key) || manualRules.rule(key).isPresent();
     try {
@@ -182,15 +196,29 @@ public final class IpvsadmService implements IpvsStatisticsSource {
       return core.call(() -> {
         try (KernelIpvsRuleTable kernel = KernelIpvsRuleTable.open()) {
           var _ = opener.open();
-          return new IpvsAnswer(
-              new IpvsadmChangeDispatcher(kernel, flushCandidates, isManaged, this::applyToDaemon)
-                  .apply(changes));
+          var dispatcher =
+              new IpvsadmChangeDispatcher(kernel, flushCandidates, isManaged, this::applyToDaemon);
+          return new IpvsAnswer(applyAndSave(changes, dispatcher::apply));
         }
       });
     } catch (SyscallException | PlaneException | IllegalArgumentException e) {
       return new IpvsAnswer(
           Collections.nCopies(changes.size(), IpvsOutcome.invalid(String.valueOf(e.getMessage()))));
     }
+  }
+
+  private List<IpvsOutcome> applyAndSave(
+      List<IpvsChange> changes, Function<List<IpvsChange>, List<IpvsOutcome>> table) {
+    try {
+      return restored.apply(
+          changes, System.nanoTime(), key -> manualRules.rule(key).isPresent(), table);
+    } finally {
+      save(false);
+    }
+  }
+
+  private void save(boolean stopped) {
+    store.save(manualRules, timeouts, syncDaemons.manualDaemons(), restored.keys(), stopped);
   }
 
   private List<IpvsOutcome> applyToDaemon(List<IpvsChange> changes) {
@@ -203,7 +231,6 @@ public final class IpvsadmService implements IpvsStatisticsSource {
                     changes.getFirst().operation() == IpvsChange.Operation.START_DAEMON
                         ? syncDaemons.start(daemon)
                         : syncDaemons.stop(daemon.role())));
-    store.save(manualRules, timeouts, syncDaemons.manualDaemons());
     for (int i = 0; i < outcomes.size(); i++) {
       if (outcomes.get(i).done()) {
         outcomes.set(i, doneWithNote(changes.get(i)));
@@ -327,7 +354,7 @@ public final class IpvsadmService implements IpvsStatisticsSource {
 
   /**
    * Gives the plane the timeouts from {@code ipvsadm --set}. They override the configuration until
-   * the daemon ends.
+   * a reboot.
    */
   public void applyTimeouts(@Nullable DataPlane plane) {
     IpvsChange.Timeouts current = timeouts;
@@ -448,16 +475,18 @@ public final class IpvsadmService implements IpvsStatisticsSource {
   }
 
   /**
-   * Stops the sync daemons and deletes the stored rules, when the daemon stops normally.
+   * Stops the sync daemons, and stores the rules for the next daemon, when the daemon stops
+   * normally.
    *
-   * @param keepPlane whether forwarding continues in the kernel, in which case the stored rules are
-   *     kept for the next daemon
+   * @param keepPlane whether forwarding continues in the kernel
+   * @param flush whether the services end here ({@code lvs_flush_on_stop})
    */
-  public void stop(boolean keepPlane) {
-    syncDaemons.close(keepPlane);
-    if (!keepPlane) {
-      store.clear();
+  public void stop(boolean keepPlane, boolean flush) {
+    if (started && !keepPlane) {
+      manualRules = flush ? IpvsadmServiceTable.empty() : manualRules;
+      save(true);
     }
+    syncDaemons.close(keepPlane);
     store.await(STORE_TIMEOUT_MILLIS);
   }
 }

@@ -307,8 +307,7 @@ public final class SyncDaemonManager {
   }
 
   /**
-   * Restarts the sync daemons that ipvsadm had started before the previous sluice process was
-   * killed.
+   * Restarts the sync daemons that ipvsadm had started before the previous sluice process ended.
    */
   void restore(List<IpvsDaemon> stored) {
     for (IpvsDaemon daemon : stored) {

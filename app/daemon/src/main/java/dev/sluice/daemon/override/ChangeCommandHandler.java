@@ -1,5 +1,6 @@
 package dev.sluice.daemon.override;
 
+import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.daemon.loop.CoreThread;
@@ -51,8 +52,16 @@ public final class ChangeCommandHandler {
    * disk. Must not be called on the core thread.
    */
   public ServiceChangesAnswer execute(ServiceChanges request) {
-    var command =
-        DirectorInput.ChangeRequested.parse(commandIds.incrementAndGet(), request, usesKernelIpvs);
+    return execute(
+        DirectorInput.ChangeRequested.parse(commandIds.incrementAndGet(), request, usesKernelIpvs));
+  }
+
+  /** Sets a weight for ipvsadm, and waits in the same way. */
+  public ServiceChangesAnswer executeForIpvsadm(ServiceChange weight) {
+    return execute(DirectorInput.ChangeRequested.ofIpvsadm(commandIds.incrementAndGet(), weight));
+  }
+
+  private ServiceChangesAnswer execute(DirectorInput.ChangeRequested command) {
     var outcome = new CompletableFuture<ServiceChangesAnswer>();
     pendingCommands.put(command.commandId(), outcome);
     try {

@@ -12,8 +12,10 @@ import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.override.AddressWideDrains;
 import dev.sluice.director.override.ClientBlocks;
+import dev.sluice.director.override.IpvsadmWeights;
 import dev.sluice.director.override.RuntimeOverrides;
 import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.state.DamagedStateFiles;
 import dev.sluice.linux.state.StateFile;
 import dev.sluice.linux.state.StateFileChecksum;
@@ -38,6 +40,8 @@ public final class OverrideStore {
 
   /** How long a command waits for the file to be written. */
   private static final long STORE_TIMEOUT_MILLIS = 1_000;
+
+  private static final String BOOT_ID = Sysctl.read("kernel.random.boot_id").orElse("");
 
   private final StateFile store;
 
@@ -75,7 +79,14 @@ public final class OverrideStore {
         file.orders() == null ? List.of() : List.copyOf(file.orders());
     addressDrains.forEach(AddressWideDrains::validate);
     return new Stored(
-        file.overrides(),
+        BOOT_ID.equals(file.boot())
+            ? file.overrides()
+            : file.overrides().stream()
+                .map(o ->
+                    o.fileWeight() == null
+                        ? o
+                        : o.withWeight(o.weight(), IpvsadmWeights.OF_EARLIER_BOOT))
+                .toList(),
         StoredChangeCodec.decode(file.shared()),
         addressDrains,
         parseClientBlocks(file.blocks()));
@@ -152,7 +163,8 @@ public final class OverrideStore {
                 overrides.all(),
                 changes,
                 next.orders().isEmpty() ? null : next.orders(),
-                overrides.blocks().size() == 0 ? null : overrides.blocks().all()));
+                overrides.blocks().size() == 0 ? null : overrides.blocks().all(),
+                BOOT_ID));
   }
 
   /**

@@ -49,7 +49,7 @@ class IpvsadmRuleStoreTest {
     var timeouts = new IpvsChange.Timeouts(1, 2, 3);
     var daemon = new IpvsDaemon(IpvsDaemon.Role.BACKUP, "eth0", 7, 0, "224.0.0.81", 8848, 1);
     new IpvsadmRuleStore(folder, "7", "boot", Runnable::run)
-        .save(table(), timeouts, List.of(daemon));
+        .save(table(), timeouts, List.of(daemon), List.of(), false);
     var kept = new IpvsadmRuleStore(folder, "7", "boot", Runnable::run).load();
     assertThat(kept).isNotNull();
     assertThat(IpvsadmServiceTable.of(Objects.requireNonNull(kept).rules()).rules())
@@ -61,7 +61,8 @@ class IpvsadmRuleStoreTest {
   @Test
   void aFlushForgetsTheServicesAndKeepsTheTimeouts() {
     var timeouts = new IpvsChange.Timeouts(1, 2, 3);
-    new IpvsadmRuleStore(folder, "7", "boot", Runnable::run).save(table(), timeouts, List.of());
+    new IpvsadmRuleStore(folder, "7", "boot", Runnable::run)
+        .save(table(), timeouts, List.of(), List.of(), false);
     var left =
         Objects.requireNonNull(new IpvsadmRuleStore(folder, "7", "boot", Runnable::run).flush());
     assertThat(left.rules()).isEmpty();
@@ -80,7 +81,8 @@ class IpvsadmRuleStoreTest {
   @Test
   void aVersionWithoutLocalAddressesMayHaveSavedIt() throws IOException {
     Path file = folder.resolve("ipvs-7.json");
-    new IpvsadmRuleStore(folder, "7", "boot", Runnable::run).save(table(), null, List.of());
+    new IpvsadmRuleStore(folder, "7", "boot", Runnable::run)
+        .save(table(), null, List.of(), List.of(), false);
     Files.writeString(
         file,
         StateFileChecksum.JSON
@@ -90,7 +92,8 @@ class IpvsadmRuleStoreTest {
     assertThat(Objects.requireNonNull(old).rules()).isEqualTo(table().rules());
     var seen = IpvsChange.ofLocalAddress(Operation.ADD_LOCAL_ADDRESS, KEY, "10.0.0.201");
     IpvsadmServiceTable full = table().apply(seen, _ -> false).table();
-    new IpvsadmRuleStore(folder, "7", "boot", Runnable::run).save(full, null, List.of());
+    new IpvsadmRuleStore(folder, "7", "boot", Runnable::run)
+        .save(full, null, List.of(), List.of(), false);
     var kept = new IpvsadmRuleStore(folder, "7", "boot", Runnable::run).load();
     assertThat(Objects.requireNonNull(kept).rules().getFirst().service().localAddressesOrEmpty())
         .containsExactly("10.0.0.201");
@@ -98,7 +101,8 @@ class IpvsadmRuleStoreTest {
 
   @Test
   void anotherBootAndAnotherNamespaceHaveNothing() {
-    new IpvsadmRuleStore(folder, "7", "boot", Runnable::run).save(table(), null, List.of());
+    new IpvsadmRuleStore(folder, "7", "boot", Runnable::run)
+        .save(table(), null, List.of(), List.of(), false);
     assertThat(new IpvsadmRuleStore(folder, "7", "later", Runnable::run).load()).isNull();
     assertThat(new IpvsadmRuleStore(folder, "8", "boot", Runnable::run).load()).isNull();
   }
@@ -120,8 +124,8 @@ class IpvsadmRuleStoreTest {
   @Test
   void anEmptyTableLeavesNoFile() {
     var store = new IpvsadmRuleStore(folder, "7", "boot", Runnable::run);
-    store.save(table(), null, List.of());
-    store.save(IpvsadmServiceTable.empty(), null, List.of());
+    store.save(table(), null, List.of(), List.of(), false);
+    store.save(IpvsadmServiceTable.empty(), null, List.of(), List.of(), false);
     assertThat(folder).isEmptyDirectory();
   }
 
@@ -131,7 +135,7 @@ class IpvsadmRuleStoreTest {
     Path place = folder.resolve("state");
     var store = new IpvsadmRuleStore(place, "7", "boot", Runnable::run);
     Files.writeString(place, "in the way");
-    store.save(table(), null, List.of());
+    store.save(table(), null, List.of(), List.of(), false);
     store.tick();
     assertThat(place).isRegularFile();
     Files.delete(place);
@@ -144,9 +148,9 @@ class IpvsadmRuleStoreTest {
   void aHungDiskBlocksNoCaller() {
     Queue<Runnable> stuck = new ArrayDeque<>();
     var store = new IpvsadmRuleStore(folder, "7", "boot", stuck::add);
-    store.save(table(), null, List.of());
-    store.save(IpvsadmServiceTable.empty(), null, List.of());
-    store.save(table(), new IpvsChange.Timeouts(1, 2, 3), List.of());
+    store.save(table(), null, List.of(), List.of(), false);
+    store.save(IpvsadmServiceTable.empty(), null, List.of(), List.of(), false);
+    store.save(table(), new IpvsChange.Timeouts(1, 2, 3), List.of(), List.of(), false);
     store.await(1);
     assertThat(folder).isEmptyDirectory();
     stuck.remove().run();
@@ -172,7 +176,7 @@ class IpvsadmRuleStoreTest {
   @Test
   void aDamagedFileIsNeverMisread() throws Exception {
     var store = new IpvsadmRuleStore(folder, "7", "boot", Runnable::run);
-    store.save(table(), null, List.of());
+    store.save(table(), null, List.of(), List.of(), false);
     DamagedFiles.areNeverMisread(
         folder.resolve("ipvs-7.json"), () -> Optional.ofNullable(store.load()), Optional.empty());
   }

@@ -118,6 +118,29 @@ class OverrideStoreTest {
   }
 
   @Test
+  void aWeightOfIpvsadmEndsWithAReboot() throws IOException {
+    var keeper = new Node(false);
+    assertThat(add(keeper, BLOCK.formatted("", "")).refused()).isNull();
+    keeper.give(
+        DirectorInput.ChangeRequested.ofIpvsadm(
+            2, ServiceChange.setWeight("192.0.2.9:80/tcp", "10.0.0.5:80", 0)));
+    assertThat(keeper.file.awaitStored()).isNull();
+    var next = new Node(false);
+    next.load();
+    assertThat(next.all()).extracting(ServiceOverride::weight).contains(0);
+    assertThat(next.file.awaitStored()).isNull();
+
+    Path file = folder.resolve("overrides.json");
+    var stored = ApiJson.from(ServiceOverrides.class, Files.readString(file));
+    Files.writeString(
+        file, ApiJson.toJson(new ServiceOverrides(stored.overrides(), null, null, null, "other")));
+    var rebooted = new Node(false);
+    rebooted.load();
+    assertThat(rebooted.all()).extracting(ServiceOverride::weight).containsOnlyNulls();
+    assertThat(rebooted.file.awaitStored()).isNull();
+  }
+
+  @Test
   void overridesSurviveARestart() {
     var keeper = new Node(false);
     assertThat(add(keeper, BLOCK.formatted("", "")).refused()).isNull();
@@ -221,7 +244,7 @@ class OverrideStoreTest {
               block.getKey());
       Files.writeString(
           folder.resolve("overrides.json"),
-          ApiJson.toJson(new ServiceOverrides(List.of(stored), null, null, null)));
+          ApiJson.toJson(new ServiceOverrides(List.of(stored), null, null, null, null)));
       var keeper = new Node(false);
       assertThat(add(keeper, block.getKey()).refused()).contains("only allowed in the");
       keeper.load();

@@ -14,13 +14,17 @@ import org.jspecify.annotations.Nullable;
  * @param timeouts the connection timeouts; null if they were never set
  * @param daemons the connection sync daemons; null if the file was written by a version without
  *     them
+ * @param restored the services that {@code ipvsadm -R} has added; null in older files
+ * @param stopped true if the daemon has ended the forwarding; null in older files
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record IpvsRules(
     String boot,
     List<Rule> rules,
     @Nullable Timeouts timeouts,
-    @Nullable List<IpvsDaemon> daemons) {
+    @Nullable List<IpvsDaemon> daemons,
+    @Nullable List<IpvsKey> restored,
+    @Nullable Boolean stopped) {
   public IpvsRules {
     rules = List.copyOf(rules);
   }

@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param name the name of an added server; null if it has none
  * @param lastResort true if the drained server takes clients when the other servers have failed;
  *     otherwise null
+ * @param fileWeight if ipvsadm has set the weight, the file's weight at that time; otherwise null.
+ *     Such a weight ends with a reboot, and when the file's weight changes
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ServiceOverride(
@@ -36,7 +38,8 @@ public record ServiceOverride(
     boolean removed,
     @Nullable String block,
     @Nullable String name,
-    @Nullable Boolean lastResort) {
+    @Nullable Boolean lastResort,
+    @Nullable Integer fileWeight) {
 
   public ServiceOverride {
     lastResort = (Boolean.TRUE.equals(lastResort) && "drain".equals(admin)) ? lastResort : null;
@@ -54,7 +57,9 @@ public record ServiceOverride(
       boolean added,
       boolean removed,
       @Nullable String block) {
-    this(service, real, weight, admin, since, deadline, then, added, removed, block, null, null);
+    this(
+        service, real, weight, admin, since, deadline, then, added, removed, block, null, null,
+        null);
   }
 
   /**
@@ -83,7 +88,8 @@ public record ServiceOverride(
         removed,
         null,
         name,
-        lastResort);
+        lastResort,
+        fileWeight);
   }
 
   /** Returns a copy with this name for the added server. */
@@ -100,12 +106,43 @@ public record ServiceOverride(
         removed,
         block,
         otherName,
-        lastResort);
+        lastResort,
+        fileWeight);
   }
 
   /** Returns a copy whose drained server does or does not remain the last resort. */
   public ServiceOverride withLastResort(boolean wanted) {
     return new ServiceOverride(
-        service, real, weight, admin, since, deadline, then, added, removed, block, name, wanted);
+        service,
+        real,
+        weight,
+        admin,
+        since,
+        deadline,
+        then,
+        added,
+        removed,
+        block,
+        name,
+        wanted,
+        fileWeight);
+  }
+
+  /** Returns a copy with another weight, which is ipvsadm's if {@code inFile} is not null. */
+  public ServiceOverride withWeight(@Nullable Integer other, @Nullable Integer inFile) {
+    return new ServiceOverride(
+        service,
+        real,
+        other,
+        admin,
+        since,
+        deadline,
+        then,
+        added,
+        removed,
+        block,
+        name,
+        lastResort,
+        inFile);
   }
 }

@@ -13,13 +13,15 @@ import org.jspecify.annotations.Nullable;
  * @param orders the drains by address that are not shared; null if there are none
  * @param blocks the blocked client networks; null if there are none. Released versions ignore this
  *     field
+ * @param boot the ID of the boot during which the file was written; null in older files
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ServiceOverrides(
     List<ServiceOverride> overrides,
     @Nullable List<StoredChange> shared,
     @Nullable List<AddressOrder> orders,
-    @Nullable List<ClientBlock> blocks) {
+    @Nullable List<ClientBlock> blocks,
+    @Nullable String boot) {
   public ServiceOverrides {
     if (overrides == null) {
       throw new IllegalArgumentException("it has no list of overrides");

@@ -16,6 +16,7 @@ import dev.sluice.director.override.AddedServerValidator;
 import dev.sluice.director.override.AddressWideDrains;
 import dev.sluice.director.override.ChangeSharingContext;
 import dev.sluice.director.override.ClientBlockEditor;
+import dev.sluice.director.override.IpvsadmWeights;
 import dev.sluice.director.override.KnownSharedChanges;
 import dev.sluice.director.override.OverrideFormatter;
 import dev.sluice.director.override.RuntimeOverrides;
@@ -261,11 +262,13 @@ public final class RuntimeChangeManager {
       List<AddressOrder> drains,
       ClockReading now) {
     ChangeSharingContext scope = shared.scope();
+    IpvsadmWeights.Remaining left =
+        IpvsadmWeights.withoutEnded(overrides, known, scope, baseServices());
     KnownSharedChanges.Applied applied =
         scope.shared()
-            ? known.apply(overrides, scope.site(), baseServices(), now.instant())
+            ? left.known().apply(left.overrides(), scope.site(), baseServices(), now.instant())
             : new KnownSharedChanges.Applied(
-                known, new SharedChangeApplier.Result(overrides, Map.of(), Set.of()));
+                left.known(), new SharedChangeApplier.Result(left.overrides(), Map.of(), Set.of()));
     SharedChangeApplier.Result result = applied.result();
     AddressWideDrains.Result covered =
         AddressWideDrains.apply(drains, result.overrides(), baseServices(), now.instant());
@@ -343,7 +346,9 @@ public final class RuntimeChangeManager {
                 addressDrains,
                 now)
             : computeState(
-                recorded.overrides(),
+                command.byIpvsadm()
+                    ? IpvsadmWeights.mark(recorded.overrides(), changes.getFirst(), baseServices())
+                    : recorded.overrides(),
                 shared.known().withLocal(recorded.values().keySet(), scope.site()),
                 AddressWideDrains.afterCommand(
                     addressDrains,

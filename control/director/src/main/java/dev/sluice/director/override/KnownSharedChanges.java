@@ -83,6 +83,13 @@ public record KnownSharedChanges(SharedChangeSet set, Map<Item, SharedChangeVers
     return new KnownSharedChanges(set, next);
   }
 
+  /** Returns a copy in which the item's shared change applies again. */
+  KnownSharedChanges withoutLocal(Item item) {
+    var next = new LinkedHashMap<>(local);
+    next.remove(item.withSite(LOCAL_SITE));
+    return new KnownSharedChanges(set, next);
+  }
+
   /**
    * Applies the changes to the overrides of a director at the given site. Drains of a whole address
    * are first extended to ports that they do not cover yet; see {@link SharedDrainExtender}.

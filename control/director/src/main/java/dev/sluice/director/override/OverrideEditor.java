@@ -177,7 +177,7 @@ public final class OverrideEditor {
   }
 
   private ServiceOverride withWeight(ServiceOverride o, @Nullable Integer weight) {
-    return edited(o, weight, o.admin(), o.deadline(), o.then());
+    return edited(o, weight, o.admin(), o.deadline(), o.then()).withWeight(weight, null);
   }
 
   private ServiceOverride undrained(ServiceOverride o) {
@@ -206,7 +206,8 @@ public final class OverrideEditor {
         o.removed(),
         o.block(),
         /* name= */ null,
-        o.lastResort());
+        o.lastResort(),
+        o.fileWeight());
   }
 
   /**

@@ -183,8 +183,9 @@ public final class OverrideFormatter {
       return "stays removed";
     }
     Integer weight = o.weight();
+    Integer inFile = o.fileWeight();
     String weightText =
-        weight == null || weight == server.weight()
+        weight == null || weight == server.weight() || (inFile != null && inFile != server.weight())
             ? ""
             : "keeps weight " + weight + ", and the file has " + server.weight();
     String admin = o.admin();

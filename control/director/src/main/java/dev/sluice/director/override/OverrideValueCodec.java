@@ -100,7 +100,8 @@ public final class OverrideValueCodec {
         REMOVED.equals(presence),
         added && isService ? presence : null,
         presence != null && added && !isService ? parseName(presence) : null,
-        before == null ? null : before.lastResort());
+        before == null ? null : before.lastResort(),
+        before == null || item.aspect() == Aspect.WEIGHT ? null : before.fileWeight());
   }
 
   /**

@@ -129,8 +129,18 @@ public sealed interface DirectorInput {
    * @param ipvs whether the data plane is the kernel's IPVS, or will be once it is loaded
    */
   record ChangeRequested(
-      long commandId, ServiceChanges request, Map<String, ParsedServiceBlock> blocks, boolean ipvs)
+      long commandId,
+      ServiceChanges request,
+      Map<String, ParsedServiceBlock> blocks,
+      boolean ipvs,
+      boolean byIpvsadm)
       implements ChangeInput {
+    /** Returns the command for a weight that ipvsadm sets, which the peers do not get. */
+    public static ChangeRequested ofIpvsadm(long commandId, ServiceChange weight) {
+      var request = new ServiceChanges(List.of(weight), false, null, "ipvsadm", true);
+      return new ChangeRequested(commandId, request, Map.of(), false, true);
+    }
+
     /**
      * Parses the configuration blocks in a request. This runs on the API client's thread, so that
      * parsing does not delay the director.
@@ -146,7 +156,7 @@ public sealed interface DirectorInput {
           .map(ServiceChange::block)
           .filter(Objects::nonNull)
           .forEach(text -> blocks.computeIfAbsent(text, _ -> parse(text, isIpvs)));
-      return new ChangeRequested(commandId, request, blocks, isIpvs);
+      return new ChangeRequested(commandId, request, blocks, isIpvs, false);
     }
 
     /**

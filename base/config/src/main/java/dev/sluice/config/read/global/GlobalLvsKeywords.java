@@ -67,7 +67,7 @@ public final class GlobalLvsKeywords {
           .defaultText("off")
           .alias("lvs_flush_onstop")
           .meaning(
-              "When the daemon stops, do not report individual real servers as down, even with omega. Every stop removes sluice's services, with or without VS, unless --keep-plane is given. Other programs' IPVS entries stay.");
+              "When the daemon stops, do not report individual real servers as down, even with omega. Also forget the services that were added with ipvsadm. Every stop ends the forwarding, with or without VS, unless --keep-plane is given. Other programs' IPVS entries stay.");
 
   public static final Setting<SyncLine> LVS_SYNC_DAEMON =
       KEYWORDS
