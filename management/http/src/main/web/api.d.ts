@@ -554,6 +554,7 @@ export type ServiceOverride = {
   block: string | null;
   name: string | null;
   last_resort: boolean | null;
+  file_weight: number | null;
 };
 
 export type SignIn = {
