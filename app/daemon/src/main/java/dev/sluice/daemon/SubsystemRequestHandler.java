@@ -27,7 +27,7 @@ import dev.sluice.config.ConfigText;
 import dev.sluice.config.LoadResult;
 import dev.sluice.config.model.global.ConnectionSync;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.daemon.ipvs.ConfiguredWeightEditor;
+import dev.sluice.daemon.ipvs.ConfiguredServiceEditor;
 import dev.sluice.daemon.ipvs.IpvsadmService;
 import dev.sluice.daemon.journal.EventHistory;
 import dev.sluice.daemon.loop.CoreThread;
@@ -189,7 +189,7 @@ final class SubsystemRequestHandler implements CommandTextProvider.DaemonState {
     }
     subsystems.plane.awaitLoaded(CoreThread.CHANGE_TIMEOUT_MILLIS);
     var weights =
-        new ConfiguredWeightEditor(
+        new ConfiguredServiceEditor(
             subsystems.director.view(), core, subsystems.serviceChanges::executeForIpvsadm);
     var response =
         new IpvsAnswer(

@@ -23,6 +23,7 @@ import dev.sluice.daemon.http.HttpApiService;
 import dev.sluice.daemon.ipvs.IpvsadmRuleStore;
 import dev.sluice.daemon.ipvs.IpvsadmService;
 import dev.sluice.daemon.ipvs.SyncDaemonManager;
+import dev.sluice.daemon.ipvs.table.MissedServices;
 import dev.sluice.daemon.journal.EventHistory;
 import dev.sluice.daemon.journal.JournalEventBus;
 import dev.sluice.daemon.journal.JournalLogger;
@@ -197,6 +198,7 @@ final class Subsystems {
             serviceFacts,
             director,
             IpvsadmRuleStore.of(runtime.state()),
+            new MissedServices(runtime),
             plane::openNow,
             core,
             syncDaemons,

@@ -17,6 +17,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -97,7 +98,17 @@ class IpvsadmTest {
     assertThat(answer(client, VIP)).as("after the restart\n%s", lab.logs(40)).contains("200 OK");
     daemon.terminate(Lab.AWAIT_TIMEOUT);
     assertThat(answer(client, VIP)).as("after a stop").isEmpty();
+    expect(director, 255, "", "-A", "-t", VIP + ":81");
     daemon = daemon(lab, director);
+    Path runtime = lab.folder("daemon").resolve("run");
+    BooleanSupplier namesIt =
+        () ->
+            LabDirector.query(runtime, "status")
+                .toString()
+                .contains("could not add " + VIP + ":81");
+    lab.await("the missed service", namesIt);
+    expect(director, 0, "", "-A", "-t", VIP + ":81");
+    lab.await("the end of that problem", () -> !namesIt.getAsBoolean());
     assertThat(answer(client, VIP, 30)).as("after a start\n%s", lab.logs(40)).contains("200 OK");
     expect(director, 0, "", "-C");
     manyAddressesByOneRoute(lab, director, client);

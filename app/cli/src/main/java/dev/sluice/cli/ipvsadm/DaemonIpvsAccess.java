@@ -38,6 +38,9 @@ final class DaemonIpvsAccess implements IpvsAccess {
    */
   private boolean daemonResponded;
 
+  /** Whether a part of a listing has been printed, so that another attempt would repeat it. */
+  private boolean printed;
+
   DaemonIpvsAccess(RuntimeDir runtime) {
     this.runtime = runtime;
   }
@@ -62,7 +65,15 @@ final class DaemonIpvsAccess implements IpvsAccess {
   public boolean print(List<String> words, PrintStream out) {
     var command = new ArrayList<>(List.of("ipvsadm"));
     command.addAll(words);
-    return withDaemon(daemon -> DaemonClient.copyText(daemon, command, out), _ -> false);
+    var watched =
+        new PrintStream(out) {
+          @Override
+          public void write(byte[] bytes, int from, int length) {
+            printed = true;
+            super.write(bytes, from, length);
+          }
+        };
+    return withDaemon(daemon -> DaemonClient.copyText(daemon, command, watched), _ -> false);
   }
 
   @Override
@@ -101,7 +112,7 @@ final class DaemonIpvsAccess implements IpvsAccess {
               IpvsadmUsageException.REFUSED, "sluice: the daemon answers: " + e.getMessage());
         }
       } catch (NoDaemonException e) {
-        if (e.absent() && awaitService()) {
+        if (!e.forbidden() && !printed && awaitService()) {
           continue;
         }
         if (e.absent() && !daemonResponded) {

@@ -7,6 +7,7 @@ import dev.sluice.api.ipvs.IpvsOutcome;
 import dev.sluice.api.ipvs.IpvsTable;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.daemon.ipvs.table.KernelIpvsRuleTable;
+import dev.sluice.daemon.ipvs.table.MissedServices;
 import dev.sluice.daemon.plane.LastPlaneKindFile;
 import dev.sluice.daemon.plane.PlaneKindDecision.Kind;
 import dev.sluice.linux.Errno;
@@ -15,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +57,14 @@ final class KernelIpvsAccess implements IpvsAccess {
 
   @Override
   public List<IpvsOutcome> change(List<IpvsChange> changes) {
+    if (LastPlaneKindFile.read(runtime).orElse(null) == Kind.XDP) {
+      MissedServices.note(
+          runtime,
+          changes.stream()
+              .filter(change -> change.operation() == IpvsChange.Operation.ADD_SERVICE)
+              .flatMap(change -> Stream.ofNullable(change.key()))
+              .toList());
+    }
     return withKernel(kernel -> kernel.change(changes));
   }
 

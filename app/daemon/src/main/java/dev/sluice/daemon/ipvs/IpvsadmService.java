@@ -12,6 +12,7 @@ import dev.sluice.api.ipvs.IpvsTable;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.daemon.ipvs.table.KernelIpvsRuleTable;
+import dev.sluice.daemon.ipvs.table.MissedServices;
 import dev.sluice.daemon.loop.DirectorLoop;
 import dev.sluice.daemon.plane.PlaneKindDecision;
 import dev.sluice.director.manual.IpvsadmRecordConverter;
@@ -65,6 +66,7 @@ public final class IpvsadmService implements IpvsStatisticsSource {
   private final ServiceStateSources services;
   private final DirectorLoop director;
   private final IpvsadmRuleStore store;
+  private final MissedServices missed;
   private final PlaneOpener opener;
   private final CoreExecutor core;
   private final RateEstimatorTable estimators = new RateEstimatorTable();
@@ -108,6 +110,7 @@ public final class IpvsadmService implements IpvsStatisticsSource {
       ServiceStateSources services,
       DirectorLoop director,
       IpvsadmRuleStore store,
+      MissedServices missed,
       PlaneOpener opener,
       CoreExecutor core,
       SyncDaemonManager syncDaemons,
@@ -115,6 +118,7 @@ public final class IpvsadmService implements IpvsStatisticsSource {
     this.services = services;
     this.director = director;
     this.store = store;
+    this.missed = missed;
     this.opener = opener;
     this.core = core;
     this.syncDaemons = syncDaemons;
@@ -376,6 +380,9 @@ public final class IpvsadmService implements IpvsStatisticsSource {
   /** Retries failed writes and sync daemons, and updates the rates. Called once a second. */
   public void tick() {
     store.tick();
+    missed.tick(() ->
+        services.view().effectiveTable().services().stream()
+            .map(service -> IpvsadmRecordConverter.key(service.key())));
     syncDaemons.tick();
     DataPlane plane = services.plane();
     if (plane != null) {
@@ -448,7 +455,9 @@ public final class IpvsadmService implements IpvsStatisticsSource {
    * core thread.
    */
   public List<Problem> problems() {
-    return Stream.concat(syncDaemons.problems().stream(), store.problems().stream()).toList();
+    return Stream.of(syncDaemons.problems(), store.problems(), missed.problems())
+        .flatMap(List::stream)
+        .toList();
   }
 
   /**

@@ -239,7 +239,7 @@ public enum ProblemCode {
       "set share_changes on every director"),
   CHANGE_REFUSED(
       WARNING,
-      "A runtime change of a peer, or a stored block, cannot be applied here.",
+      "A runtime change of a peer or of ipvsadm, or a stored block, cannot be applied here.",
       "apply the same configuration to both directors, or undo the change"),
   CHANGE_SET_ASIDE(
       WARNING,

@@ -7,7 +7,6 @@ import dev.sluice.api.ipvs.IpvsOutcome.Result;
 import dev.sluice.api.ipvs.IpvsRules.Rule;
 import dev.sluice.api.ipvs.IpvsServer;
 import dev.sluice.api.ipvs.IpvsService;
-import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.scheduler.SchedulerKind;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -37,8 +36,6 @@ public final class IpvsadmServiceTable {
 
   /** The persistence engines that are accepted. */
   private static final Set<String> ENGINES = Set.of("sip");
-
-  private static final String EDIT_FILE = "change it there with 'sluice edit'";
 
   private final Map<IpvsKey, Rule> rules;
 
@@ -176,7 +173,7 @@ public final class IpvsadmServiceTable {
 
   private Edit editService(IpvsService service, Predicate<IpvsKey> isConfigured) {
     if (isConfigured.test(service.key())) {
-      return refused(refusalOfConfigured(service.key(), EDIT_FILE));
+      return refusedAsConfigured(service.key());
     }
     Rule before = rules.get(service.key());
     if (before == null) {
@@ -200,7 +197,7 @@ public final class IpvsadmServiceTable {
 
   private Edit deleteService(IpvsKey key, Predicate<IpvsKey> isConfigured) {
     if (isConfigured.test(key)) {
-      return refused(refusalOfConfigured(key, "run 'sluice remove service " + quoted(key) + "'"));
+      return refusedAsConfigured(key);
     }
     if (!rules.containsKey(key)) {
       return refused(Result.NO_SERVICE);
@@ -214,15 +211,7 @@ public final class IpvsadmServiceTable {
       IpvsServer server,
       Predicate<IpvsKey> isConfigured) {
     if (isConfigured.test(key)) {
-      String command =
-          "run 'sluice %s server %s --service %s'"
-              .formatted(
-                  operation == IpvsChange.Operation.ADD_SERVER ? "add" : "remove",
-                  Addresses.endpoint(InetAddress.ofLiteral(server.address()), server.port()),
-                  quoted(key));
-      return refused(
-          refusalOfConfigured(
-              key, operation == IpvsChange.Operation.EDIT_SERVER ? EDIT_FILE : command));
+      return refusedAsConfigured(key);
     }
     Rule rule = rules.get(key);
     if (rule == null) {
@@ -261,7 +250,7 @@ public final class IpvsadmServiceTable {
       String address,
       Predicate<IpvsKey> isConfigured) {
     if (isConfigured.test(key)) {
-      return refused(refusalOfConfigured(key, EDIT_FILE));
+      return refusedAsConfigured(key);
     }
     Rule rule = rules.get(key);
     if (rule == null) {
@@ -322,13 +311,8 @@ public final class IpvsadmServiceTable {
     return new Edit(IpvsOutcome.DONE, null, null);
   }
 
-  /** Returns the refusal of a change to a configured service, with the way to make that change. */
-  public static IpvsOutcome refusalOfConfigured(IpvsKey key, String remedy) {
-    return IpvsOutcome.invalid(key + " belongs to the configuration: " + remedy);
-  }
-
-  private static String quoted(IpvsKey key) {
-    String id = IpvsadmRecordConverter.key(key).toString();
-    return id.contains(" ") ? '"' + id + '"' : id;
+  private static Edit refusedAsConfigured(IpvsKey key) {
+    return refused(
+        IpvsOutcome.invalid(key + " belongs to the configuration: change it with 'sluice edit'"));
   }
 }
