@@ -63,7 +63,7 @@ class LdirectordTest {
     director.awaitTable();
     assertThat(answers(client)).as("%s", lab.logs(30)).containsExactlyInAnyOrder("one", "two");
 
-    two.close();
+    two.kill();
     lab.await(
         "ldirectord to remove the dead server",
         () -> !director.runCommand("ipvsadm", "-Ln").out().contains("10.90.0.12:80"));
