@@ -112,9 +112,11 @@ class DaemonRightsTest {
 
   /** Writes a launcher that starts a daemon with these words in front. */
   private static Path launcher(Path folder, String start) throws IOException {
-    String text = "#!/bin/bash\n[ \"$1\" = run ] || exec %1$s \"$@\"\n%2$s %1$s \"$@\"\n";
+    String text =
+        "#!/bin/bash\n[ \"$1\" = run ] || exec %1$s \"$@\"\n%2$s %1$s \"$@\"\n"
+            .formatted(Requirements.launcher(), start);
     return Files.setPosixFilePermissions(
-        Files.writeString(folder.resolve("sluice"), text.formatted(Requirements.launcher(), start)),
+        Files.writeString(folder.resolve("sluice"), text),
         PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 
