@@ -488,9 +488,8 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
       // Otherwise the kernel would go on forwarding, with nobody to check the servers.
       subsystems.plane.stop(options.keepPlane());
     }
-    boolean flush = configuration.get().global().lvs().flushesOnStop();
-    subsystems.snmp.ended(pools, flush);
-    subsystems.ipvs.stop(options.keepPlane(), flush);
+    subsystems.snmp.ended(pools, configuration.get().global().lvs().flushesOnStop());
+    subsystems.ipvs.stop(options.keepPlane(), configuration.get().global().lvs().flushesOnStop());
   }
 
   private static long remainingMillis(long deadlineNanos) {

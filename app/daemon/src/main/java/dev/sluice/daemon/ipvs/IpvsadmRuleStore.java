@@ -99,7 +99,7 @@ public final class IpvsadmRuleStore {
         before.rules().size());
     List<IpvsDaemon> daemons = Objects.requireNonNullElse(before.daemons(), List.of());
     save(IpvsadmServiceTable.empty(), before.timeouts(), daemons, List.of(), false);
-    return new IpvsRules(bootId, List.of(), before.timeouts(), daemons, null, null);
+    return new IpvsRules(bootId, List.of(), before.timeouts(), daemons, List.of(), false);
   }
 
   private static IpvsRules parse(String json) {

@@ -153,6 +153,7 @@ public final class RuntimeChangeManager {
         sources.overrides(stored.overrides());
         shared.adopt(KnownSharedChanges.of(stored.shared()), Map.of());
         addressDrains = stored.orders();
+        appliedBasePlan = null;
       }
       case DirectorInput.ChangeRequested command -> {
         queuedCommands.add(command);
