@@ -62,7 +62,7 @@ final class VipNetworkCheck {
             hint(
                 deprecated,
                 "unlike with keepalived, %s is deprecated, so it is not the source of this machine's own IPv6 connections",
-                "to make it the source, add 'preferred_lft forever' to the line of the address, unless real servers have it too; 'preferred_lft 0' ends this hint"))
+                "to make it the source, add the option preferred_lft forever to the line of the address, unless real servers have it too; preferred_lft 0 ends this hint"))
         .toList();
   }
 
