@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(InKernelWithIpvs.class)
 class KernelLdirectordTest {
   @Test
-  void itsServicesOutlastARestart(Lab lab) throws IOException {
+  void itsServicesSurviveARestart(Lab lab) throws IOException {
     LdirectordTest.driveThroughARestart(lab, "ipvs");
   }
 }

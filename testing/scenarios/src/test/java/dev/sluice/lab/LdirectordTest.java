@@ -35,7 +35,7 @@ class LdirectordTest {
       """;
 
   @Test
-  void itsServicesOutlastARestart(Lab lab) throws IOException {
+  void itsServicesSurviveARestart(Lab lab) throws IOException {
     driveThroughARestart(lab, "xdp");
   }
 

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /**
  * Lets a unit load a file of rules with {@code ipvsadm -R} at each start, although the services
- * outlast a restart: the first such command replaces the services that it names, and those that an
+ * survive a restart: the first such command replaces the services that it names, and those that an
  * earlier one has added. Only {@code -R} sends anything but a single change. Used on the core
  * thread.
  */

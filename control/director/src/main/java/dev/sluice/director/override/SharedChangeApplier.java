@@ -153,7 +153,7 @@ public final class SharedChangeApplier {
         target.aspect() == Aspect.ADMIN
             ? value != null && change.terms().lastResort()
             : wasLastResort;
-    // A shared weight outlasts a reboot, even if ipvsadm has set the same one.
+    // A shared weight survives a reboot, even if ipvsadm has set the same one.
     boolean ofIpvsadm =
         target.aspect() == Aspect.WEIGHT && before != null && before.fileWeight() != null;
     if (lastResort == wasLastResort

@@ -44,7 +44,7 @@ class IpvsadmWeightsTest {
   }
 
   @Test
-  void itStaysHereAndOutlastsAReloadAndARestart() {
+  void itStaysHereAndSurvivesAReloadAndARestart() {
     ipvsadm(0);
     a.configure(file(3)).give(new DirectorInput.FileComplete());
     assertThat(weight(a)).isZero();
