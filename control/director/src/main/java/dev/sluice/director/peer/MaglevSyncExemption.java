@@ -23,8 +23,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The rules for exempting services from connection sync. If all directors have the same {@code
  * maglev} hash table, a director can forward a connection that it has never seen, because its table
- * selects the same server (docs/development/behavior.md#which-connections-are-synchronized). All
- * methods are pure functions.
+ * selects the same server. All methods are pure functions.
  *
  * <p>Only VIPs that are announced to routers qualify; a VRRP pair synchronizes all connections.
  *
