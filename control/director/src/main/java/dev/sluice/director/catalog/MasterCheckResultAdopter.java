@@ -25,7 +25,6 @@ import org.jspecify.annotations.Nullable;
  * from a stall. It may have been cut off until then, so its earlier results cannot be trusted. For
  * each server it uses the master's result until a local check that began after the rejoin has
  * finished. The results go to each service's <em>pool</em>, which tracks the health of its servers.
- * The rules are in docs/development/behavior.md#checks-after-a-return.
  *
  * <p>{@link ServiceReconciler} owns the instance and uses it on the core thread.
  */

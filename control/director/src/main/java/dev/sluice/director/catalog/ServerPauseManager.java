@@ -20,8 +20,7 @@ import java.util.function.Predicate;
  * <em>probed</em>: its health checks make an extra attempt immediately. Only a failed probe pauses
  * the server. This class limits the rate of probes, and passes inputs to one {@link
  * PoolPauseTracker} per affected pool (the servers of one virtual server), which makes the
- * decisions. It holds no state while handshakes succeed. The rules are in
- * docs/development/behavior.md#pausing-a-server.
+ * decisions. It holds no state while handshakes succeed.
  *
  * <p>{@code Director} calls it on the core thread.
  */
