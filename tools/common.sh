@@ -57,9 +57,13 @@ may_sudo() {
 
 # Starts the command again as root, with what finds the JDK and Maven, which sudo would drop.
 exec_sudo() {
-  exec sudo -- env SLUICE_SUDO=1 PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin" \
-    ${JAVA_HOME:+"JAVA_HOME=$JAVA_HOME"} ${CI:+"CI=$CI"} ${CLANG:+"CLANG=$CLANG"} \
-    ${CONDA_CHANNEL_ALIAS:+"CONDA_CHANNEL_ALIAS=$CONDA_CHANNEL_ALIAS"} "$@"
+  local name kept=
+  # The addresses of proxies and mirrors can hold passwords, and every user can read a command line.
+  for name in $(compgen -e); do
+    case ${name,,} in *_proxy | conda_channel_alias) kept+=,$name ;; esac
+  done
+  exec sudo ${kept:+"--preserve-env=${kept#,}"} -- env SLUICE_SUDO=1 PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin" \
+    ${JAVA_HOME:+"JAVA_HOME=$JAVA_HOME"} ${CI:+"CI=$CI"} ${CLANG:+"CLANG=$CLANG"} "$@"
 }
 
 # Goes on as root, by sudo where we are not; fails where that is not to be had. Says which.

@@ -190,4 +190,16 @@ class LauncherTest extends SmallCheckout {
       assertThat(with.out()).as(command).endsWith("/" + command + "\n");
     }
   }
+
+  @Test
+  void proxiesPassThroughSudoWithoutShowingTheirPasswords() throws Exception {
+    needsRoot();
+    program("bin/sudo", "#!/bin/sh\necho \"sudo $*\"\n");
+    assertThat(runAsNobody("./dev", "setup").out()).doesNotContain("--preserve-env");
+    for (String name : List.of("https_proxy", "NO_PROXY", "CONDA_CHANNEL_ALIAS")) {
+      assertThat(runAsNobody("env", name + "=http://me:secret@localhost", "./dev", "setup").out())
+          .contains("sudo --preserve-env=" + name + " -- ")
+          .doesNotContain("secret");
+    }
+  }
 }
