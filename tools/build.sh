@@ -6,6 +6,7 @@
 #   whole    those tools, and the BPF programs for the other processor (./dev build)
 : "${root:?}"
 . "$root/tools/packages.sh"
+. "$root/tools/version.sh"
 . "$root/forwarding/plane-xdp/src/main/bpf/compiler.sh"
 
 # Whether we may build here; else says who may.
@@ -98,6 +99,7 @@ build() {
   say "$(describe_compiler)"
   # The list is taken before the build: an edit during it makes the build stale.
   tracked_sources >"$root/.build/sources"
+  source_commit >"$root/.build/commit"
   # Else a library's old version stays with the new one.
   rm -rf "$root/app/cli/target/modules" "$root"/*/*/target/plugin
   # These hold the version, and Maven compiles nothing again when only the version has changed.
@@ -121,6 +123,7 @@ install_build() {
   rm -rf "$app"
   mkdir -p "$app"
   touch "$app/$1" "$app/clang-$clang_version"
+  cp "$root/.build/commit" "$app/"
   cp -r "$root/app/cli/target/modules" "$app/modules"
   cp "$root/app/cli/target/sluice-cli.jar" "$app/modules/"
   for plugin in "$root"/*/*/target/plugin; do

@@ -70,7 +70,7 @@ start_cache() {
 
 # start_sluice JAVA MODULE-WORD... -- WORD...: becomes the JVM.
 start_sluice() {
-  local java=$1 modules=() flags shield=() rights
+  local java=$1 modules=() flags shield=() rights commit=
   shift
   while [ "$1" != -- ]; do
     modules+=("$1")
@@ -153,7 +153,8 @@ start_sluice() {
     esac
     start_cache commands error
   fi
+  [ ! -r "${app:-/nonexistent}/commit" ] || read -r commit <"$app/commit" || true
   exec ${launch[@]+"${launch[@]}"} "${shield[@]}" "$java" "${flags[@]}" ${SLUICE_JAVA_OPTS:-} \
-    "-Dsluice.plugins=${app:-/nonexistent}/plugins" \
+    "-Dsluice.plugins=${app:-/nonexistent}/plugins" "-Dsluice.commit=$commit" \
     --enable-native-access=dev.sluice.linux "${modules[@]}" --module dev.sluice.cli/dev.sluice.cli.Main "$@"
 }

@@ -1,11 +1,11 @@
-# Makes the Debian packages; sourced by tools/dist, which has set $root, $runtime, $work, $version.
+# Makes the Debian packages; sourced by tools/dist, which has set $root, $runtime, $work, $version, $java_version.
 
 packaging=$root/packaging
 architecture=${architecture:-$(dpkg --print-architecture)}
 
-# pack NAME ARCHITECTURE: the tree $work/NAME as a package.
+# pack NAME ARCHITECTURE VERSION: the tree $work/NAME as a package.
 pack() {
-  local tree=$work/$1 file=$out/$1_${version}_$2.deb
+  local tree=$work/$1 file=$out/$1_$3_$2.deb
   rm -f "$out/$1"_*_"$2.deb"
   (cd "$tree" && find . -path ./DEBIAN -prune -o -type f -printf '%P\0' | sort -z | xargs -0r md5sum) \
     >"$work/md5sums"
@@ -51,10 +51,10 @@ for script in preinst postinst prerm postrm; do
 done
 printf 'interest-noawait sluice-restart\n' >"$tree/DEBIAN/triggers"
 printf '%s\n' "${conffiles[@]}" >"$tree/DEBIAN/conffiles"
-sed -e "s/@VERSION@/1:$version/" -e "s/@ARCHITECTURE@/$architecture/" -e "s/@GLIBC@/$glibc/" \
+sed -e "s/@VERSION@/1:$version-$java_version/" -e "s/@ARCHITECTURE@/$architecture/" -e "s/@GLIBC@/$glibc/" \
   -e "s/@SIZE@/$(du -sk --apparent-size "$tree" | cut -f1)/" "$packaging/deb/control" >"$tree/DEBIAN/control"
 "$root/tools/sbom" check "$tree"
-pack sluice "$architecture"
+pack sluice "$architecture" "$version-$java_version"
 
 # The names of the programs that it replaces.
 tree=$work/sluice-compat
@@ -84,4 +84,4 @@ cp "$packaging/compat/"{postinst,prerm,postrm} "$tree/DEBIAN/"
 cp "$runtime/legal/copyright" "$tree/usr/share/doc/sluice-compat/"
 sed -e "s/@VERSION@/1:$version/" -e "s/@SIZE@/$(du -sk --apparent-size "$tree" | cut -f1)/" \
   "$packaging/compat/control" >"$tree/DEBIAN/control"
-pack sluice-compat all
+pack sluice-compat all "$version"

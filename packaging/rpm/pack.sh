@@ -10,7 +10,7 @@ pack_rpm() {
   rm -f "$folder/$1"-*.rpm
   # Neither the time nor the machine of the build is in it.
   rpmbuild -bb --quiet --target "$2" --define "_topdir $work/rpm" --define "_rpmdir $folder" \
-    --define "tree $work/$1" --define "glibc $glibc" \
+    --define "tree $work/$1" --define "glibc $glibc" --define "java_version $java_version" \
     --define "version_ ${version//-/_}" --define "_buildhost localhost" \
     --define "_rpmfilename $1-%%{VERSION}-%%{RELEASE}.%%{ARCH}.rpm" \
     --define "use_source_date_epoch_as_buildtime 1" --define "clamp_mtime_to_source_date_epoch 1" \

@@ -2,7 +2,7 @@
 Name: sluice
 Epoch: 1
 Version: %{version_}
-Release: 1
+Release: %{java_version}
 Summary: Highly available load balancer: VRRP, health checks, eBPF forwarding
 License: Apache-2.0 AND GPL-2.0-with-classpath-exception
 Requires: bash, ca-certificates, coreutils, systemd, util-linux

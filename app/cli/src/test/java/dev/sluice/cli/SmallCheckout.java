@@ -53,7 +53,9 @@ abstract class SmallCheckout {
             "tools/checks.sh",
             "tools/long-tests",
             "tools/packages.sh",
+            "tools/release",
             "tools/resume.sh",
+            "tools/version.sh",
             "tools/tests.sh",
             "tools/start.sh",
             "tools/train")) {

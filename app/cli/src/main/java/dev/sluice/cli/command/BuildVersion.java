@@ -1,6 +1,8 @@
 package dev.sluice.cli.command;
 
-/** Provides sluice's version, which the build stores in the module descriptor. */
+import java.util.Optional;
+
+/** Identifies this build: the module descriptor has the version, and the launcher the commit. */
 public final class BuildVersion {
   private BuildVersion() {}
 
@@ -8,5 +10,14 @@ public final class BuildVersion {
   public static String text() {
     var descriptor = BuildVersion.class.getModule().getDescriptor();
     return descriptor == null ? "development" : descriptor.rawVersion().orElse("development");
+  }
+
+  /**
+   * Returns the commit's hash, followed by {@code -modified} if the build had uncommitted changes.
+   * It is unknown if the sources came neither from git nor from {@code git archive}.
+   */
+  public static Optional<String> commit() {
+    return Optional.ofNullable(System.getProperty("sluice.commit"))
+        .filter(commit -> commit.matches("[0-9a-f]+(-modified)?"));
   }
 }

@@ -33,6 +33,7 @@ final class HostEvidence {
             .orElse("unknown");
     return List.of(
         "sluice   " + BuildVersion.text(),
+        "commit   " + BuildVersion.commit().orElse("unknown"),
         "Java     " + Runtime.version(),
         "kernel   " + System.getProperty("os.version") + " " + System.getProperty("os.arch"),
         "system   " + system,

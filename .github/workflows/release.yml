@@ -1,0 +1,45 @@
+# docs/development/build.md#continuous-integration describes this workflow.
+name: Release
+
+on:
+  push:
+    tags: ["v[0-9]*"]
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  packages:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 60
+    container:
+      # Debian 12 with git. Its libbpf, which the packages bundle, runs on the glibc of RHEL 8.
+      image: buildpack-deps:bookworm-scm
+      # The build loads the BPF programs before it packs them.
+      options: --privileged
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+
+      # Unlike Debian's JDK, Temurin is built against an old glibc.
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+          check-latest: true
+
+      - run: ./dev release packages
+
+      - uses: actions/upload-artifact@v4
+        with:
+          name: sluice-${{ runner.arch }}
+          path: .build/release/
+          include-hidden-files: true
+          if-no-files-found: error
