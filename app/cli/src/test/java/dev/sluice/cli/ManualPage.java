@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  */
 record ManualPage(String name, String text) {
   private static final List<String> FOLDERS =
-      List.of("getting-started", "how-to", "concepts", "reference");
+      List.of("getting-started", "how-to", "concepts", "reference", "upgrade-notes");
   private static final Pattern FENCED = Pattern.compile("(?ms)^ *```(\\w*)\\n(.*?)^ *```$");
   private static final Pattern INLINE = Pattern.compile("`([^`\\n]+)`");
 

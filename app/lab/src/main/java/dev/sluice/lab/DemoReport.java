@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The result of a demo, as {@code sluice demo -o json} prints it. The fields are described in
- * docs/getting-started/install.md#test-sluice-on-your-machine.
+ * docs/reference/demo.md.
  *
  * @param demo which demo ran: directors, nginx, sites or kubernetes
  * @param plane the data plane as {@code status} names it; null if no daemon has answered
