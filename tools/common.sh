@@ -174,6 +174,9 @@ renew_caches() {
   (setsid nice -n 19 sh -c 'echo 19 >/proc/self/autogroup; exec "$0"' "$root/tools/train" </dev/null >/dev/null 2>&1 &)
 }
 
+# The packages should run on the glibc of RHEL 8.
+oldest_glibc=2.28
+
 # The version of this checkout.
 revision() { sed -n 's|.*<revision>\(.*\)</revision>.*|\1|p' "$root/pom.xml"; }
 
