@@ -62,7 +62,7 @@ function Tiles({ service }) {
       const address = endpoint(real.address, real.port);
       const state = ofReal(real);
       const note = serverNote(real);
-      return html`<li key=${address} class=${`is-${state.tone}`} data-copy=${`sluice why real ${address}`}>
+      return html`<li key=${address} class=${`is-${state.tone}`} data-copy=${`sluice why server ${address}`}>
         <a href=${link("server", address)} title=${address}>${real.name ?? address}</a>
         <${State} ...${state} />
         <span class="quiet small" title=${note}>${note}</span>

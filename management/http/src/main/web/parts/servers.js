@@ -109,7 +109,7 @@ function Server({ service, real, rate: speed, override }) {
   const downtime = Math.max(0, ...real.checks.map((one) => one.downtime_seconds));
   const now = daemonNow.value;
   const since = drain ? drain.since : !real.paused && check?.since;
-  return html`<tr data-copy=${`sluice why real ${key}`}>
+  return html`<tr data-copy=${`sluice why server ${key}`}>
     <th scope="row">
       <a class="address" href=${link("server", key)}>${real.name ?? key}</a><${Copy} text=${key} />
       ${real.name && html`<div class="quiet small">${key}</div>`}

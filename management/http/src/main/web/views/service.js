@@ -152,7 +152,7 @@ export function Server() {
       </section>`;
     })}
     <${Earlier} events=${why.earlier} />
-    <p class="quiet"><${Command} text=${`sluice why real ${quoted(name)}`} /></p>
+    <p class="quiet"><${Command} text=${`sluice why server ${quoted(name)}`} /></p>
   </article>`;
 }
 

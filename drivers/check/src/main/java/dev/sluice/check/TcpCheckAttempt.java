@@ -458,7 +458,8 @@ final class TcpCheckAttempt extends AbstractCheckAttempt {
   }
 
   private void close(End how) {
-    // After a complete response, a RST saves both sides the closing handshake.
+    // After a complete response, a RST saves both sides the closing handshake. nginx logs such a
+    // request like any other, without an error.
     boolean answered = conversation != null && conversation.canSendEarly() && !peerClosed;
     boolean failed = how instanceof End.Completed(CheckOutcome outcome) && !outcome.passed();
     closeWithReset = halfOpen || (connected && (answered || failed));

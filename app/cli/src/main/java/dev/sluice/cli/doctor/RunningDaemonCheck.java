@@ -128,7 +128,7 @@ public final class RunningDaemonCheck {
           DoctorFinding.warn(
               "servers",
               troubled - MAX_SERVICES_SHOWN + " more services have servers that are down",
-              "sluice get reals"));
+              "sluice get servers"));
     } else if (troubled == 0 && !services.isEmpty()) {
       findings.add(DoctorFinding.ok("servers", "no checked server is down"));
     }

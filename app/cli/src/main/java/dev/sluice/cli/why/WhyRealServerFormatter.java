@@ -19,7 +19,7 @@ import java.time.Instant;
 import java.util.Objects;
 
 /**
- * Formats the output of {@code sluice why real ADDRESS[:PORT]}, which explains why a real server
+ * Formats the output of {@code sluice why server ADDRESS[:PORT]}, which explains why a real server
  * gets traffic or does not. For each service that contains the server, it shows the server's state
  * and weight, any drain or pause, and the results and history of each health check.
  */

@@ -288,7 +288,7 @@ final class WhyServiceFormatter {
             .filter(r -> r.state() == ServerCondition.DOWN)
             .findFirst()
             .map(r ->
-                "  history and details: sluice why real "
+                "  history and details: sluice why server "
                     + Addresses.endpoint(r.address(), r.port())
                     + "\n")
             .orElse("");

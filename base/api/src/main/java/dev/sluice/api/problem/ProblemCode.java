@@ -228,7 +228,7 @@ public enum ProblemCode {
   PEER_TABLES_DIFFER(
       WARNING,
       "A peer's maglev table sends clients to other servers.",
-      "compare 'sluice get reals' on both directors"),
+      "compare 'sluice get servers' on both directors"),
   PEER_SERVER_UNKNOWN(
       WARNING,
       "A peer has connections to a server that is not configured here.",

@@ -58,7 +58,7 @@ public record RemainingServersCheck(@Nullable String refusal, @Nullable String w
         firstSelfDrained(servers, pools)
             .ifPresent(server ->
                 warnings.add(
-                    "warning: %s has drained itself (by its agent or weight header), and undrain does not override that; see 'sluice why real %s'"
+                    "warning: %s has drained itself (by its agent or weight header), and undrain does not override that; see 'sluice why server %s'"
                         .formatted(server, server)));
       }
       if (takesServerOut(change)) {

@@ -95,7 +95,7 @@ public record MaglevDigest(VirtualServer.Key key, MaglevSummary summary, List<Re
   @Nullable Diagnosis difference(@Nullable MaglevSummary peerTable, ServiceNameLookup names) {
     String filesRemedy =
         "compare the configuration files of both directors, and the changes that 'sluice status' lists";
-    String realsRemedy = "compare 'sluice get reals' on both directors";
+    String realsRemedy = "compare 'sluice get servers' on both directors";
     if (peerTable == null) {
       return new Diagnosis("it has no such service with lb_algo maglev", filesRemedy);
     }
@@ -120,7 +120,7 @@ public record MaglevDigest(VirtualServer.Key key, MaglevSummary summary, List<Re
             names.label(key, server)
                 + " gets clients "
                 + (onlyHere ? "here and not there" : "there and not here"),
-            (onlyHere ? "on that director, run" : "run") + " 'sluice why real " + server + "'");
+            (onlyHere ? "on that director, run" : "run") + " 'sluice why server " + server + "'");
       }
     }
     return new Diagnosis(

@@ -119,7 +119,7 @@ public final class SymptomExplainer {
         fact,
         sentenceSubject(scope)
             + " is down according to its checks, and gets clients only because of fail_open",
-        "sluice why real " + server(scope),
+        "sluice why server " + server(scope),
         onServer(scope, "fix what the checks report"));
   }
 
