@@ -200,7 +200,8 @@ public enum ProblemCode {
   SYNC_PEER_MISSING(
       WARNING,
       "connection_sync lacks the peer line of another director.",
-      "add 'peer ADDRESS' to the block, and reload"),
+      "add 'peer ADDRESS' to the block, and reload; in a cluster without peer lines, add a"
+          + " director line with 'sluice edit' instead"),
   PEER_NOT_IN_SYNC(
       WARNING,
       "Connections are not shared with a peer in both directions.",

@@ -258,7 +258,10 @@ public final class MaglevSyncPolicy {
                 "connection_sync: "
                     + peerAddress
                     + " receives our connections but has no peer line here, so we do not receive its own",
-                "add 'peer " + peerAddress + "' to the block, and reload"));
+                "add 'peer "
+                    + peerAddress
+                    + "' to the block, and reload; in a cluster without peer lines, add a director"
+                    + " line with 'sluice edit' instead"));
       }
     }
     return all;

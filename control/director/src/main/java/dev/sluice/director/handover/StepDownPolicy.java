@@ -179,7 +179,8 @@ final class StepDownPolicy {
       } else if (compared != null && servesBetter(compared, group, reports)) {
         leaving.add(group);
         successors.add(compared.address());
-        group.names().forEach(name -> preemptionHolds.put(name, compared.label() + " serves more"));
+        String reason = compared.label() + " can serve better";
+        group.names().forEach(name -> preemptionHolds.put(name, reason));
       }
       // A backup that has had no time to report gets no backoff, and is asked again at once.
       if (healthy != null && (leaving.contains(group) || !reports.isPending(healthy))) {

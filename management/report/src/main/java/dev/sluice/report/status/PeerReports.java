@@ -80,7 +80,8 @@ public final class PeerReports {
           ProblemCode.SYNC_PEER_MISSING.of(
               Subject.DIRECTOR,
               PREFIX + "no peer is configured, so connections break if this one fails",
-              "add 'peer ADDRESS' to the block for each other director, and reload"));
+              "add 'peer ADDRESS' to the block for each other director, and reload; in a cluster,"
+                  + " add director lines with 'sluice edit' instead"));
     }
     var states = new PeerStateEvaluator(snapshot.peers(), view);
     // Without services there are no connections that a takeover could keep.
