@@ -69,7 +69,8 @@ public final class DrainCommand implements Subcommand {
         "TIME",
         "how long existing connections may last, such as 10m; for a director or site:"
             + " how long to retry while the other directors are not ready, and the timeout of"
-            + " --wait (default: 30s after the move, 2m for a site, and 15s for announced VIPs)");
+            + " --wait (default: 30s after the move, and 2m for a site; a director with"
+            + " announced VIPs waits at most 15s for its routers)");
     Declare.value(
         spec,
         "--then",
