@@ -12,7 +12,7 @@ is_modified() {
   is_checkout && [ -n "$(in_git status --porcelain --untracked-files=no && in_git ls-files -o --exclude-standard '*/*')" ]
 }
 
-# commit_field H|ct|s: prints the commit's hash, time or subject; nothing for a plain copy of the files.
+# commit_field H|T|ct|s: prints the commit's hash, tree, time or subject; nothing for a plain copy of the files.
 commit_field() {
   if is_checkout; then
     in_git log -1 "--format=%$1"
@@ -26,15 +26,12 @@ source_commit() { echo "$(commit_field H)$(! is_modified || echo -modified)"; }
 
 source_time() { commit_field ct | grep . || stat -c %Y "$root/pom.xml"; }
 
-release_subject() { echo "build: release $1"; }
+# release_subject VERSION TREE
+release_subject() { echo "build: release $1, tree ${2:0:12}"; }
 
-# Archives and some clones have no tags, so the subject marks a release. A tag excludes amended copies of that commit.
-is_release_commit() {
-  local tagged
-  [ "$(commit_field s)" = "$(release_subject "$(revision)")" ] || return 1
-  is_checkout && tagged=$(in_git rev-parse -q --verify "refs/tags/v$(revision)^{commit}") || return 0
-  [ "$tagged" = "$(commit_field H)" ]
-}
+# Archives and some clones have no tags, so the subject marks a release. The tree in it excludes amended and rebased
+# copies of that commit.
+is_release_commit() { [ "$(commit_field s)" = "$(release_subject "$(revision)" "$(commit_field T)")" ]; }
 
 # The time comes first, because an archive or a shallow clone cannot count its commits. The count orders the commits
 # of one second, which a rebase makes. For dpkg and rpm, '~' sorts before the release, and '+' after it.

@@ -13,6 +13,8 @@ import org.junit.jupiter.api.Test;
 /** {@code ./dev release}, and the versions and commits that builds get. */
 class ReleaseTest extends SmallCheckout {
   private static final String IDENTIFY = "root=$PWD; . tools/common.sh; . tools/version.sh; ";
+  private static final String PLACEHOLDERS =
+      "H $Format:%H$\nT $Format:%T$\nct $Format:%ct$\ns $Format:%s$\n";
   private static final String COMMIT = "git commit -q --allow-empty -m change";
   private static final String UNPACK =
       "mkdir -p .build/a && git archive HEAD | /bin/tar -xC .build/a && cd .build/a";
@@ -22,7 +24,7 @@ class ReleaseTest extends SmallCheckout {
     write("checkout/pom.xml", "<revision>1.9.0-SNAPSHOT</revision>\n");
     write("checkout/.gitignore", ".build\ntarget\n");
     write("checkout/.gitattributes", Files.readString(REPOSITORY.resolve(".gitattributes")));
-    write("checkout/packaging/commit", "H $Format:%H$\nct $Format:%ct$\ns $Format:%s$\n");
+    write("checkout/packaging/commit", PLACEHOLDERS);
     shell("git init -q; git config user.name test; git config user.email test@example.net");
     shell("git add .; " + COMMIT);
   }
@@ -45,7 +47,7 @@ class ReleaseTest extends SmallCheckout {
       versions.add(version);
     }
     assertThat(versions.get(3)).isEqualTo("1.9.0");
-    assertThat(versionAfter("git checkout -q v1.9.0")).isEqualTo("1.9.0");
+    assertThat(versionAfter("git checkout -q v1.9.0; git tag -d v1.9.0 >&2")).isEqualTo("1.9.0");
   }
 
   @Test
@@ -53,7 +55,9 @@ class ReleaseTest extends SmallCheckout {
     assertThat(versionAfter("./dev release commit; echo >>sluice"))
         .startsWith("1.9.0+")
         .endsWith(".modified");
-    assertThat(versionAfter("git commit -qa --amend --no-edit")).startsWith("1.9.0+");
+    assertThat(versionAfter("git tag -d v1.9.0 >&2; git commit -qa --amend --no-edit"))
+        .startsWith("1.9.0+");
+    assertThat(versionAfter(UNPACK)).startsWith("1.9.0+");
     assertRefused("./dev release next VERSION", "version");
   }
 
