@@ -63,9 +63,9 @@ final class IpvsadmHelp {
 
     -E and -e replace all settings: an option that you omit returns to its default.
 
-    Services from the configuration file are listed, but can only be changed in that file. Rules that
-    you add with ipvsadm are marked in 'sluice status'. They survive a reload and a crash of the
-    daemon, and are removed when the daemon is stopped.
+    Services from the configuration file are listed, but only their weights can be changed here. Rules
+    that you add with ipvsadm are marked in 'sluice status'. They survive a reload and a restart of the
+    daemon, and last until the machine reboots.
     """;
   }
 }

@@ -80,6 +80,9 @@ public final class IpvsadmService implements IpvsStatisticsSource {
   /** Whether the stored rules have been read, so that a stop may replace them. */
   private boolean started;
 
+  /** Whether the daemon has stopped normally. A change can still arrive afterwards. */
+  private boolean stopped;
+
   /** The timeouts from {@code ipvsadm --set}, or null if none were set. */
   private IpvsChange.@Nullable Timeouts timeouts;
 
@@ -144,13 +147,14 @@ public final class IpvsadmService implements IpvsStatisticsSource {
     }
     manualRules = IpvsadmServiceTable.of(stored.rules());
     timeouts = stored.timeouts();
-    boolean stopped = Boolean.TRUE.equals(stored.stopped());
+    boolean wasStopped = Boolean.TRUE.equals(stored.stopped());
     // An older version has not noted which services came from a file, and lost all at a restart.
     List<IpvsKey> all = stored.rules().stream().map(rule -> rule.service().key()).toList();
-    restored.start(Objects.requireNonNullElse(stored.restored(), all), stopped, System.nanoTime());
+    restored.start(
+        Objects.requireNonNullElse(stored.restored(), all), wasStopped, System.nanoTime());
     syncDaemons.restore(stored.daemons() == null ? List.of() : stored.daemons());
-    if (stopped) {
-      save(false);
+    if (wasStopped) {
+      save();
     }
     LOG.log(
         System.Logger.Level.INFO,
@@ -217,11 +221,11 @@ public final class IpvsadmService implements IpvsStatisticsSource {
       return restored.apply(
           changes, System.nanoTime(), key -> manualRules.rule(key).isPresent(), table);
     } finally {
-      save(false);
+      save();
     }
   }
 
-  private void save(boolean stopped) {
+  private void save() {
     store.save(manualRules, timeouts, syncDaemons.manualDaemons(), restored.keys(), stopped);
   }
 
@@ -493,7 +497,8 @@ public final class IpvsadmService implements IpvsStatisticsSource {
   public void stop(boolean keepPlane, boolean flush) {
     if (started && !keepPlane) {
       manualRules = flush ? IpvsadmServiceTable.empty() : manualRules;
-      save(true);
+      stopped = true;
+      save();
     }
     syncDaemons.close(keepPlane);
     store.await(STORE_TIMEOUT_MILLIS);
