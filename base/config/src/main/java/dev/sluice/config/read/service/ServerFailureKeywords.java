@@ -44,8 +44,8 @@ final class ServerFailureKeywords {
           .since("sluice")
           .allowUntrusted()
           .meaning(
-              "If fewer servers than this are up, all servers get traffic until the second"
-                  + " number is reached.");
+              "If fewer servers than this are up, all servers get traffic until that many are up"
+                  + " again, or as many as a second number says.");
 
   static final Setting<Boolean> REDISPATCH =
       KEYWORDS
