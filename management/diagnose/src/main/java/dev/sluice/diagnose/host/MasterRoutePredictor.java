@@ -23,7 +23,8 @@ import java.util.stream.Stream;
 /**
  * Predicts the next hop that this host would use for an address if it were MASTER of all its VRRP
  * instances. It combines the kernel's routes with the configured VIPs, their subnets and the
- * virtual routes.
+ * virtual routes. What a notify script would add is not predicted, so a backup that depends on that
+ * has a host fault, and does not preempt.
  *
  * <p>The result is the same in every VRRP state. That matters because a host fault moves the VIPs:
  * a fault that only a master had would move them back and forth. Lookups are cached, and {@link
