@@ -124,7 +124,7 @@ public enum ProblemCode {
   TRACKER_FAILED(
       WARNING,
       "A tracker with a weight has failed, which lowers the priority of a VRRP instance. A master keeps its addresses unless a backup then has a higher priority. Without a weight, the problem is instance_fault.",
-      "fix the script, interface or process that the tracker monitors; if the addresses should have moved, raise the weight or remove it"),
+      "fix the script, interface or process that the tracker monitors; if the addresses should have moved, undrain the backup, or raise or remove the weight"),
   PEER_DOWN(
       WARNING,
       "A peer does not answer on the sync port, and no adverts arrive from it. A backup sends none, so at the master a blocked port looks the same. If no director of another site answers, there is one problem for that site, which also covers the site's servers.",
@@ -160,7 +160,7 @@ public enum ProblemCode {
   INSTANCE_FLAPPING(
       WARNING,
       "A VRRP instance has failed over repeatedly in the last 15 minutes.",
-      "'sluice why instance NAME' lists the causes; fix the most frequent one. If the instance tracks no program, preempt_delay postpones each failback"),
+      "'sluice why instance NAME' lists the causes; fix the most frequent one. Meanwhile 'sluice drain director' on the backup keeps the addresses in place. If the instance tracks no program, preempt_delay postpones each failback"),
   ROUTE_MISSING(
       WARNING,
       "A configured route, rule or static address is not in the kernel.",
