@@ -160,7 +160,7 @@ public enum ProblemCode {
   INSTANCE_FLAPPING(
       WARNING,
       "A VRRP instance has failed over repeatedly in the last 15 minutes.",
-      "'sluice why instance NAME' lists the causes; fix the most frequent one. Meanwhile 'sluice drain director' on the backup keeps the addresses in place. If the instance tracks no program, preempt_delay postpones each failback"),
+      "'sluice why instance NAME' lists the causes; fix the most frequent one. Meanwhile 'sluice drain director' on the backup stops it from preempting. If the instance tracks no program, preempt_delay postpones each failback"),
   ROUTE_MISSING(
       WARNING,
       "A configured route, rule or static address is not in the kernel.",

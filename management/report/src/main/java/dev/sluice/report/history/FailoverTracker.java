@@ -120,7 +120,7 @@ public final class FailoverTracker {
                         recent.getLast().cause()),
                 "'sluice why instance "
                     + instance
-                    + "' lists the causes; fix the most frequent one. Meanwhile 'sluice drain director' on the backup keeps the addresses in place. If the instance tracks no program, preempt_delay postpones each failback"));
+                    + "' lists the causes; fix the most frequent one. Meanwhile 'sluice drain director' on the backup stops it from preempting. If the instance tracks no program, preempt_delay postpones each failback"));
       }
     }
     return problems;
