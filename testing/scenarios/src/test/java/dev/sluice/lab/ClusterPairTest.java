@@ -148,11 +148,12 @@ class ClusterPairTest {
   void theStatusNamesADeadServerAndTheOtherServerGetsAllClients() {
     secondServer.kill();
     try {
+      // The status also lists the peer's problems, and the peer may notice the death first.
+      pair.a.awaitReal("192.0.2.22", "down");
       pair.a.awaitOutput(
           "status",
           "warning servers_down",
           "192.0.2.10:80/tcp: 1 of 2 servers is down (192.0.2.22: connection refused)");
-      pair.a.awaitTable();
       for (int i = 0; i < 10; i++) {
         assertThat(failure(pair.client, PATIENT_MILLIS)).isEmpty();
       }

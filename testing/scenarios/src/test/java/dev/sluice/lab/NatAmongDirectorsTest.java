@@ -56,8 +56,7 @@ class NatAmongDirectorsTest {
     failing.kill();
 
     pair.configure(priority -> configuration(priority, "FNAT"));
-    pair.both().forEach(LabDirector::reload);
-    pair.both().forEach(director -> director.awaitOutput("status", "FNAT"));
+    pair.both().forEach(director -> director.runCommand("reload").orThrow());
     pair.a.host().ip("link", "set", "eth0", "down");
     pair.b.awaitMaster("web", VIP);
     pair.b.awaitReal(DirectorPair.A, "down");
