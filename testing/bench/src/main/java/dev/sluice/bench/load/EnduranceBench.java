@@ -36,6 +36,13 @@ import java.util.Map;
  */
 public final class EnduranceBench {
   private static final int STEP_SECONDS = 10;
+
+  /**
+   * The JVM compiles a method at its 128th call. At one reload per step, the code of a reload would
+   * be compiled in the 22nd minute, and that one increase would look like a leak.
+   */
+  private static final int WARM_UP_RELOADS = 150;
+
   private static final int LONG_CONNECTIONS = 1_000;
   private static final int ECHO_PORT = 7;
   private static final List<Load> LOADS =
@@ -104,6 +111,8 @@ public final class EnduranceBench {
   private EnduranceResult measure() throws Exception {
     EchoServer.start(pair.server, ECHO_PORT);
     pair.start(INSTANCE, services(1));
+    int warmUps = run.fullOrQuick(WARM_UP_RELOADS, 3);
+    warmUp(warmUps);
     pair.lab.await(
         "BFD to be up",
         () ->
@@ -132,7 +141,7 @@ public final class EnduranceBench {
     result.require(
         "all long connections are alive", held.allRespond(), LONG_CONNECTIONS + " opened");
     if (pair.both().stream().allMatch(director -> director.process().alive())) {
-      checkLoad(steps, clients.stream().mapToLong(SyntheticClients::opened).sum());
+      checkLoad(warmUps, steps, clients.stream().mapToLong(SyntheticClients::opened).sum());
     }
     samples.forEach((director, footprints) -> {
       result.requireWithinLimit(director.host().name(), footprints);
@@ -144,8 +153,25 @@ public final class EnduranceBench {
     return result;
   }
 
+  private void warmUp(int reloads) {
+    for (int round = 1; round <= reloads; round++) {
+      reload(round);
+      int before = round;
+      for (LabDirector director : pair.both()) {
+        pair.lab.await(
+            "reload " + round,
+            () -> DaemonPair.metric(director, "sluice_config_generation") > before);
+      }
+    }
+  }
+
+  private void reload(int round) {
+    pair.configure(INSTANCE, services(1 + round % 3));
+    pair.both().forEach(LabDirector::reload);
+  }
+
   /** A run whose load did not arrive proves nothing. */
-  private void checkLoad(int steps, long sent) {
+  private void checkLoad(int warmUps, int steps, long sent) {
     long planned = LOADS.stream().mapToLong(Load::perSecond).sum() * steps * STEP_SECONDS;
     List<LenientJson> status =
         pair.both().stream().map(director -> director.query("status")).toList();
@@ -161,7 +187,7 @@ public final class EnduranceBench {
     List<Long> generations = status.stream().map(one -> one.get("generation").number()).toList();
     result.require(
         "the reloads were applied",
-        generations.stream().allMatch(n -> n >= 0.9 * steps),
+        generations.stream().allMatch(n -> n - warmUps >= 0.9 * steps),
         "generations " + generations);
     int flaps = logged(FLAP).size();
     result.require("the server flapped", flaps >= steps / 2, flaps + " times down on both");
@@ -186,8 +212,7 @@ public final class EnduranceBench {
         switchovers.atStep(step);
         pair.server.ip(
             "addr", step % 2 == 0 ? "add" : "del", DaemonPair.SECOND_SERVER + "/24", "dev", "eth0");
-        pair.configure(INSTANCE, services(1 + step % 3));
-        pair.both().forEach(LabDirector::reload);
+        reload(step);
         if (!held.allRespond()) {
           throw new LabException("a long connection broke after " + step * STEP_SECONDS + " s");
         }
