@@ -450,6 +450,8 @@ class LinuxComparisonTest {
       }
       net.settle(new Received());
     }
+    // The plane reads the sysctl at its next tick. Until then, only its slow path applies the MTUs.
+    replies.directors.catchUp();
     assertThat(replies.compare("a learned path MTU", false)).isNotEqualTo(usual);
   }
 

@@ -6,7 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
-import dev.sluice.linux.bpf.BpfException;
+import dev.sluice.linux.Errno;
+import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.bpf.BpfProgram;
 import dev.sluice.lvs.ServiceTable;
 import java.lang.foreign.Arena;
@@ -55,7 +56,10 @@ class PagedFrameTest {
       context.set(JAVA_INT, DATA_END, headers);
       try {
         assertThat(tc.testRun(in, out.fill((byte) 0), context, 1).returned()).isEqualTo(action);
-      } catch (BpfException e) {
+      } catch (SyscallException e) {
+        if (!e.is(Errno.EINVAL)) {
+          throw e;
+        }
         Assumptions.abort("test runs take only linear frames: " + e.getMessage());
       }
       assertThat(out.toArray(JAVA_BYTE)).isEqualTo(linear);
