@@ -9,6 +9,7 @@ import dev.sluice.vrrp.driver.device.InterfaceTable;
 import dev.sluice.vrrp.objects.AddressLifetime;
 import dev.sluice.vrrp.objects.KernelObject;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -29,6 +30,9 @@ public final class KernelRequestBatch {
 
   private final RtnetlinkBatch batch;
   private final InterfaceTable interfaces;
+
+  /** The positions of requests that only tidy up after another one, and get no response. */
+  private final BitSet unreported = new BitSet();
 
   public KernelRequestBatch(RtnetlinkClient netlink, InterfaceTable interfaces) {
     this.batch = netlink.batch();
@@ -86,11 +90,22 @@ public final class KernelRequestBatch {
         || (parentAddress.flags() & InterfaceAddress.NOPREFIXROUTE) != 0;
   }
 
+  /**
+   * Queues a request that removes an address. Linux 6.18 keeps the route of an IPv6 /128 address
+   * until the address's lifetime would have ended. The host would meanwhile look for the new master
+   * on this interface, whatever its other routes say, so the route is removed as well.
+   */
   void remove(KernelObject.Address address, int ifindex) {
-    RtnetlinkBatch _ =
-        batch.delete(
-            KernelRequestBuilder.address(
-                address.config(), ifindex, AddressLifetime.of(address.config(), 0)));
+    InterfaceAddress request =
+        KernelRequestBuilder.address(
+            address.config(), ifindex, AddressLifetime.of(address.config(), 0));
+    RtnetlinkBatch _ = batch.delete(request);
+    if (request.prefixLength() == 128 && (request.flags() & InterfaceAddress.NOPREFIXROUTE) == 0) {
+      unreported.set(batch.size());
+      RtnetlinkBatch _ =
+          batch.delete(
+              KernelRequestBuilder.prefixRoute(request.address(), 128, ifindex, interfaces));
+    }
   }
 
   /**
@@ -127,6 +142,7 @@ public final class KernelRequestBatch {
   /** Discards the requests that an exception has kept from being sent. */
   void clear() {
     batch.clear();
+    unreported.clear();
   }
 
   /**
@@ -134,10 +150,14 @@ public final class KernelRequestBatch {
    * all requests count as unanswered.
    */
   List<Response> send() {
-    int count = batch.size();
+    int count = batch.size() - unreported.cardinality();
     List<Response> responses = new ArrayList<>(count);
     try {
-      for (RtnetlinkBatch.Outcome outcome : batch.send()) {
+      List<RtnetlinkBatch.Outcome> outcomes = batch.send();
+      for (int i = unreported.nextClearBit(0);
+          i < outcomes.size();
+          i = unreported.nextClearBit(i + 1)) {
+        RtnetlinkBatch.Outcome outcome = outcomes.get(i);
         SyscallException failure = outcome.failure();
         responses.add(
             new Response(outcome.already(), failure == null ? "" : describe(failure), false));
@@ -147,6 +167,8 @@ public final class KernelRequestBatch {
       String failure =
           "netlink failed: " + Errno.name(e.errno()) + " (" + Errno.text(e.errno()) + ")";
       return Collections.nCopies(count, new Response(false, failure, true));
+    } finally {
+      unreported.clear();
     }
     return responses;
   }

@@ -17,6 +17,7 @@ import dev.sluice.vrrp.objects.AddressLifetime;
 import dev.sluice.vrrp.objects.KernelObject;
 import dev.sluice.vrrp.objects.SubnetRoute;
 import java.net.Inet6Address;
+import java.net.InetAddress;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,14 @@ public final class KernelRequestBuilder {
    * route.
    */
   private static final int LOW_PRIORITY_METRIC = 256;
+
+  /**
+   * This protocol and the metric below (IP6_RT_PRIO_ADDRCONF) are those of a subnet route that the
+   * kernel creates.
+   */
+  private static final int RTPROT_KERNEL = 2;
+
+  private static final int KERNEL_ROUTE_METRIC = 256;
 
   private static final Map<String, Integer> ROUTE_TYPES =
       Map.of(
@@ -119,6 +128,18 @@ public final class KernelRequestBuilder {
    */
   public static int kernelPrefixLength(VirtualAddress vip) {
     return vip.peer().address() == null ? vip.prefixLength() : vip.peer().prefixLength();
+  }
+
+  /** Builds the request for the route that the kernel creates for an IPv6 address's prefix. */
+  static RouteRequest prefixRoute(
+      InetAddress network, int length, int ifindex, InterfaceTable interfaces) {
+    return RouteRequest.to(network, length)
+        .type(Route.UNICAST)
+        .table(interfaces.routingTable(ifindex))
+        .protocol(RTPROT_KERNEL)
+        .metric(KERNEL_ROUTE_METRIC)
+        .hop(RouteRequest.Hop.of(null, ifindex))
+        .build();
   }
 
   /** Builds the request for a route. The route's devices must exist. */

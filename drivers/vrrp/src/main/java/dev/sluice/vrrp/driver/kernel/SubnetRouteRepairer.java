@@ -4,7 +4,6 @@ import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
-import dev.sluice.linux.netlink.Route;
 import dev.sluice.linux.netlink.RouteRequest;
 import dev.sluice.linux.netlink.RtnetlinkBatch;
 import dev.sluice.linux.netlink.RtnetlinkClient;
@@ -28,14 +27,6 @@ import java.util.Set;
  * configuration is applied.
  */
 public final class SubnetRouteRepairer {
-  /**
-   * This protocol and the metric below (IP6_RT_PRIO_ADDRCONF) are those of a subnet route that the
-   * kernel creates.
-   */
-  private static final int RTPROT_KERNEL = 2;
-
-  private static final int KERNEL_ROUTE_METRIC = 256;
-
   private final RtnetlinkClient netlink;
   private final InterfaceTable interfaces;
   private final VrrpListener listener;
@@ -117,13 +108,8 @@ public final class SubnetRouteRepairer {
 
   private void restore(Subnet subnet, boolean report) {
     RouteRequest route =
-        RouteRequest.to(subnet.network(), subnet.length())
-            .type(Route.UNICAST)
-            .table(interfaces.routingTable(subnet.ifindex()))
-            .protocol(RTPROT_KERNEL)
-            .metric(KERNEL_ROUTE_METRIC)
-            .hop(RouteRequest.Hop.of(null, subnet.ifindex()))
-            .build();
+        KernelRequestBuilder.prefixRoute(
+            subnet.network(), subnet.length(), subnet.ifindex(), interfaces);
     // If the route still exists, the kernel only removes its expiry time.
     List<RtnetlinkBatch.Outcome> outcomes =
         netlink.batch().add(route, RtnetlinkBatch.Insertion.PREPEND).send();
