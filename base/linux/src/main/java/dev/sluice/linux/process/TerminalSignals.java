@@ -19,6 +19,7 @@ public final class TerminalSignals implements AutoCloseable {
 
   private static final int FLAGS_OFFSET = 136;
   private static final int SA_RESTART = 0x1000_0000;
+  private static final long SIG_IGN = 1;
   private static final CFunction SIGACTION = Sys.bind("sigaction");
 
   private final Arena arena = Arena.ofConfined();
@@ -41,7 +42,11 @@ public final class TerminalSignals implements AutoCloseable {
 
   @Override
   public void close() {
+    // A signal may still be pending when the child has ended. Ignoring it for a moment discards it.
+    MemorySegment ignore = arena.allocate(ACTION_BYTES, 8);
+    ignore.set(ValueLayout.JAVA_LONG, 0, SIG_IGN);
     for (int i = 0; i < SIGNALS.length; i++) {
+      int _ = SIGACTION.call(ThreadBuffers.current().errno, SIGNALS[i], ignore.address(), 0);
       int _ = SIGACTION.call(ThreadBuffers.current().errno, SIGNALS[i], saved(i), 0);
     }
     arena.close();
