@@ -21,12 +21,13 @@ final class KubernetesNodeRule {
 
   /**
    * How suitable a node is, with the best rank first. A node is unproven if it has no check, no
-   * check result yet, or no open health port, or if it is on probation, which means that it waits
-   * for a new check to finish.
+   * check result yet, or no open health port. A node on probation, which waits for a new check to
+   * finish, ranks behind the unproven nodes that already serve.
    */
   private enum Rank {
     PASSING,
     UNPROVEN,
+    ON_PROBATION,
     PASSING_BUT_LEAVING,
     UNPROVEN_AND_LEAVING,
     PASSING_BUT_NOT_READY,
@@ -88,7 +89,9 @@ final class KubernetesNodeRule {
     if (m.checks().isEmpty() || m.isPresumedAlive() || m.isOnProbation() || m.hasClosedPort()) {
       return notReady
           ? Rank.UNPROVEN_AND_NOT_READY
-          : leaving ? Rank.UNPROVEN_AND_LEAVING : Rank.UNPROVEN;
+          : leaving
+              ? Rank.UNPROVEN_AND_LEAVING
+              : m.isOnProbation() ? Rank.ON_PROBATION : Rank.UNPROVEN;
     }
     // A passing check does not outrank "not ready": on a joining node, kube-proxy passes the check
     // before it has its rules and before the pod network works.

@@ -71,8 +71,8 @@ record PoolMember(
       /** The master reports the server as down. */
       DOWN_ON_MASTER,
       /**
-       * A reload or service discovery has added the server on a director that is part of a cluster;
-       * see {@link NewServerProbationRule}.
+       * A reload or service discovery has added a Kubernetes node, or any server on a director that
+       * is part of a cluster; see {@link NewServerProbationRule}.
        */
       NEW
     }

@@ -62,8 +62,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>Probation: a server has weight 0 until a new check has finished, which causes no events
  *       except those of the quorum. Probation also follows a drain or maintenance, and applies to a
- *       server that an operator adds. In a cluster it applies to other new servers too ({@link
- *       NewServerProbationRule}).
+ *       server that an operator adds. It applies to all new servers in a cluster, and to new
+ *       Kubernetes nodes ({@link NewServerProbationRule}).
  *   <li>Quorum ({@link QuorumState}): if the alive weight falls below quorum - hysteresis, or to 0,
  *       the events are {@code SorryServerIn} (if one is configured and not active yet) and {@code
  *       QuorumLost}. When the alive weight reaches quorum + hysteresis, they are {@code
@@ -612,7 +612,9 @@ public final class ServicePool {
     if (change.checksRunning() && change.added().contains(newMember.key())) {
       return newMember.beginProbation(PoolMember.Probation.Reason.OPERATOR, nowNanos);
     }
-    return change.checksRunning() && change.inCluster()
+    PoolPolicy policy = change.desired().pool().policy();
+    boolean isNode = policy != null && policy.nodes() != null;
+    return change.checksRunning() && (change.inCluster() || isNode)
         ? newMember.beginProbation(PoolMember.Probation.Reason.NEW, nowNanos)
         : newMember;
   }

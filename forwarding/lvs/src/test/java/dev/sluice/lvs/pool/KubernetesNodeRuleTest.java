@@ -6,6 +6,7 @@ import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.service.AdminState;
 import dev.sluice.config.model.service.PoolPolicy;
 import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -70,6 +71,32 @@ class KubernetesNodeRuleTest extends PoolFixture {
     assertThat(pool.retainedServers().values())
         .as("what peers hear of the avoided node")
         .containsExactly(false);
+  }
+
+  /** Until its kube-proxy has the new rules, a node sends clients to pods that are gone. */
+  @ParameterizedTest
+  @CsvSource({
+    "passes, false, 1:1 2:0",
+    "passes, true, 1:1 2:0",
+    "new, false, 1:1 2:0",
+    "new, true, 1:1 2:0",
+    "closed, false, 1:1 2:0",
+    "closed, true, 1:1 2:0",
+    "fails, false, 1:0 2:1",
+    "passes leaving, false, 1:0 2:1",
+  })
+  void anAddedNodeWaitsForItsCheckIfAnotherCanServe(
+      String first, boolean inCluster, String weights) {
+    start(List.of(first, "new"));
+    check(1, first);
+    VirtualServer both = pool.config();
+    VirtualServer one = both.with(List.of(both.realServers().getFirst()));
+    feed(new PoolInput.Reconfigured(one, false, true, Set.of(), inCluster));
+    feed(new PoolInput.Reconfigured(both, false, true, Set.of(), inCluster));
+    assertThat(table()).isEqualTo(weights);
+
+    check(2, "passes");
+    assertThat(table()).endsWith("2:1");
   }
 
   private static Checker healthz() {
