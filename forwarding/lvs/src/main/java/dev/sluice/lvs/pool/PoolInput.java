@@ -99,7 +99,7 @@ public sealed interface PoolInput {
    * @param added the new servers that an operator has added, which get no clients until they have
    *     been checked
    * @param inCluster whether the configuration has a {@code cluster} block, in which case other new
-   *     servers wait for a check too
+   *     servers wait for a check too, as Kubernetes nodes always do
    */
   record Reconfigured(
       VirtualServer desired,
