@@ -51,10 +51,13 @@ class ListenerCheckTest {
       if sys.argv[1] == "container runtime":
           with open("/proc/self/comm", "w") as name:
               name.write("conmon")
+      # The worker must exist before the check looks for the port's owners.
+      if sys.argv[1] == "worker stopped" and os.fork() == 0:
+          os.kill(os.getpid(), signal.SIGSTOP)
       print(listener.getsockname()[1], flush=True)
       while sys.argv[1] == "reloading":
           pass
-      if sys.argv[1] == "stopped" or (sys.argv[1] == "worker stopped" and os.fork() == 0):
+      if sys.argv[1] == "stopped":
           os.kill(os.getpid(), signal.SIGSTOP)
       signal.pause()
       """;
