@@ -17,12 +17,12 @@ class TerminalSignalsTest {
   private static final int TIMESPEC_BYTES = 16;
 
   /**
-   * On a busy machine, the child can end before this process has handled the key. A thread that
+   * On a busy machine, the child can end before this process has handled Ctrl-C. A thread that
    * blocks the signal imitates that.
    */
   @ParameterizedTest
   @ValueSource(ints = {2, 3})
-  void aKeyForTheChildDoesNotReachThisProcessLater(int signal) throws Exception {
+  void aSignalForTheChildDoesNotReachThisProcessLater(int signal) throws Exception {
     var staysPending = new FutureTask<>(() -> staysPending(signal));
     Thread _ = Thread.ofPlatform().start(staysPending);
     assertThat(staysPending.get()).isFalse();

@@ -21,9 +21,9 @@ final class KubernetesNodeRule {
 
   /**
    * How suitable a node is, with the best rank first. A node is unproven if it has no check, no
-   * check result yet, or no open health port. So is a node on probation, which waits for a new
-   * check to finish. If it is ready and not leaving, it ranks behind the unproven nodes that
-   * already serve.
+   * check result yet, or no open health port. A node on probation waits for a new check to finish.
+   * It ranks behind the unproven nodes if it is ready and not leaving, and otherwise counts as
+   * unproven.
    */
   private enum Rank {
     PASSING,

@@ -10,10 +10,10 @@ import java.util.List;
  *
  * <p>On a director that is part of a cluster, a server added by a reload or by service discovery
  * starts on probation, because it may be, for example, a database replica that must not get writes.
- * So does a Kubernetes node on any director, because its kube-proxy may not have the rules yet.
- * That caution must not cause an outage, as it would when a reload replaces all servers. So a new
- * server waits only while the other servers take clients and keep the quorum, which is the total
- * weight that the service needs.
+ * A new Kubernetes node always starts on probation, because its kube-proxy may still forward to
+ * deleted pods. That caution must not cause an outage, as it would when a reload replaces all
+ * servers. So a new server waits only while the other servers take clients and keep the quorum,
+ * which is the total weight that the service needs.
  *
  * <p>{@link ServicePool} applies this pure function after each input, such as a check result or a
  * reload.
