@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -51,33 +52,20 @@ class MariadbGuestTest {
     Files.writeString(names.resolve("resolv.conf"), "");
     TestNet.all(host, "address add 10.97.0.1/32 dev lo");
     run("chown", "mysql", dir.toString());
-    run("mariadb-install-db", "--no-defaults", "--user=mysql", "--datadir=" + dir);
-    Path init =
-        Files.writeString(
-            dir.resolve("init"),
-            """
-            INSTALL SONAME 'auth_ed25519';
-            CREATE USER shop IDENTIFIED VIA ed25519 USING PASSWORD('secret');
-            DELETE FROM mysql.global_priv WHERE User != 'shop';
-            FLUSH PRIVILEGES;
-            """);
-    Process _ =
-        start(
-            "ip",
-            "netns",
-            "exec",
-            host,
-            "mariadbd",
-            "--no-defaults",
-            "--user=mysql",
-            "--datadir=" + dir,
-            "--socket=" + dir.resolve("s"),
-            "--pid-file=" + dir.resolve("pid"),
-            "--bind-address=10.97.0.1",
-            "--port=" + PORT,
-            "--max-connect-errors=3",
-            "--max-password-errors=1",
-            "--init-file=" + init);
+    run(Mariadb.install(dir));
+    Files.writeString(
+        dir.resolve("init"),
+        """
+        INSTALL SONAME 'auth_ed25519';
+        CREATE USER shop IDENTIFIED VIA ed25519 USING PASSWORD('secret');
+        DELETE FROM mysql.global_priv WHERE User != 'shop';
+        FLUSH PRIVILEGES;
+        """);
+    List<String> command = new ArrayList<>(List.of("ip", "netns", "exec", host));
+    Collections.addAll(
+        command,
+        Mariadb.serve(dir, "10.97.0.1", PORT, "--max-connect-errors=3", "--max-password-errors=1"));
+    Process _ = start(command.toArray(String[]::new));
   }
 
   @AfterEach

@@ -286,16 +286,21 @@ class RealServersTest {
     Path data = Files.createTempDirectory("slc-my");
     try {
       run("chown", "mysql", data.toString());
-      run("mariadb-install-db", "--no-defaults", "--user=mysql", "--datadir=" + data);
+      run(Mariadb.install(data));
       Path pem = identity(data, "mysql");
       Files.writeString(data.resolve("init"), "CREATE USER probe REQUIRE X509;\n");
       int port = Checks.reservePort();
       start(
-          ("mariadbd --no-defaults --user=mysql --datadir=%1$s --socket=%1$s/s --pid-file=%1$s/pid --bind-address=127.0.0.1"
-                  + " --port=%2$d --skip-name-resolve --init-file=%1$s/init --log-error=%1$s/error.err"
-                  + " --require-secure-transport --ssl-cert=%3$s --ssl-key=%3$s --ssl-ca=%3$s")
-              .formatted(data, port, pem)
-              .split(" "));
+          Mariadb.serve(
+              data,
+              "127.0.0.1",
+              port,
+              "--skip-name-resolve",
+              "--log-error=" + data.resolve("error.err"),
+              "--require-secure-transport",
+              "--ssl-cert=" + pem,
+              "--ssl-key=" + pem,
+              "--ssl-ca=" + pem));
       assertThat(up(withCertificate(Checker.Application.MYSQL, port, "probe", pem)))
           .endsWith("lets probe in");
       long logged = Files.size(data.resolve("error.err"));
@@ -362,23 +367,13 @@ class RealServersTest {
     Path data = Files.createTempDirectory("slc-my");
     try {
       run("chown", "mysql", data.toString());
-      run("mariadb-install-db", "--no-defaults", "--user=mysql", "--datadir=" + data);
-      Path init = Files.writeString(data.resolve("init"), "CREATE USER probe;\n");
+      run(Mariadb.install(data));
+      Files.writeString(data.resolve("init"), "CREATE USER probe;\n");
       Path log = data.resolve("error.err");
       int port = Checks.reservePort();
       Process p =
           start(
-              "mariadbd",
-              "--no-defaults",
-              "--user=mysql",
-              "--datadir=" + data,
-              "--socket=" + data.resolve("s"),
-              "--pid-file=" + data.resolve("pid"),
-              "--bind-address=127.0.0.1",
-              "--port=" + port,
-              "--skip-name-resolve",
-              "--init-file=" + init,
-              "--log-error=" + log);
+              Mariadb.serve(data, "127.0.0.1", port, "--skip-name-resolve", "--log-error=" + log));
       assertThat(up(greeting(Checker.Application.MYSQL, port, "probe", null)))
           .matches("MySQL .*MariaDB.* lets probe in");
       long runs = engine.snapshot().getFirst().runs();
