@@ -116,8 +116,10 @@ class StatusNetnsTest {
             .isEqualTo(VrrpState.BACKUP);
         TestNet.await(
             "more adverts than a preemption takes",
-            () -> driver.snapshot().instances().getFirst().adverts().received() > 5,
+            () -> driver.snapshot().instances().stream().anyMatch(i -> i.adverts().received() > 5),
             () -> heard.statuses);
+        // A stall of the VRRP thread postpones this takeover, but not the adverts.
+        heard.await("the other instance", s -> s.instances().getLast().masterTerms() == 1);
         VrrpStatus following = heard.statuses.getLast();
         assertThat(first(following).masterTerms()).isZero();
         assertThat(first(following).master()).isEqualTo(InetAddress.ofLiteral("10.77.0.2"));
