@@ -88,6 +88,13 @@ static __always_inline struct conn_lport conn_lport_read(const struct conn_lport
 				    .owner_tag = whole >> 32 };
 }
 
+static __always_inline bool conn_lport_is(const struct conn_lport *conn_lport,
+					  const struct local_port *lport)
+{
+	return conn_lport->port == lport->port &&
+	       (conn_lport->addr_flags & (MAX_LOCAL_ADDRS - 1)) == lport->addr_idx;
+}
+
 /* Writes all fields with one 64-bit store. An `owner_tag` of 0 means that the entry has no port. */
 static __always_inline void conn_lport_write(struct conn_lport *conn_lport, __u16 port,
 					     __u16 addr_flags, __u32 owner_tag)

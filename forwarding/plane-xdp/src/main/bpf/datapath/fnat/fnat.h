@@ -577,6 +577,29 @@ static __always_inline __u32 fnat_check_outdated_lport(struct local_port *lport)
 }
 
 /*
+ * Returns whether the client of this TCP port has connected to the same server again, from another local port. The
+ * server may still retransmit the FIN or SYN-ACK of the old connection. Both connections have the same key, so such a
+ * segment would change the state of the new one, and the client could accept the wrong SYN-ACK.
+ *
+ * An entry without a port does not count, because another CPU may just be moving it.
+ */
+__noinline int lport_is_superseded(struct local_port *lport)
+{
+	struct conn_lport conn_lport;
+	struct conn_ref ref = {};
+	struct flow flow = {};
+
+	if (!lport || lport->protocol != IPPROTO_TCP)
+		return 0;
+	lport_get_flow(&flow, lport, READ_ONCE(lport->key));
+	if (!conn_find_ref(&flow, &ref) ||
+	    (READ_ONCE(ref.conn->meta) & REAL_MASK) != lport->real_idx)
+		return 0;
+	conn_lport = conn_lport_read(ref.conn_lport);
+	return conn_lport.owner_tag == ref.owner_tag && !conn_lport_is(&conn_lport, lport);
+}
+
+/*
  * Finds the connection of a reply to this local port, and updates the states of the entry and the port. Returns
  * VERDICT_CONTINUE, or the reply's verdict. On success, `pkt` has the server and the service, and nat_lookup_scratch()
  * has the client and the VIP.
@@ -615,6 +638,9 @@ static __always_inline __u32 fnat_find_reply_conn(struct packet *pkt, struct loc
 		  clock_now());
 	if (config.features & FEATURE_REDISPATCH && fnat_reply_is_withheld(pkt->ctx, req, lport))
 		return nat_withhold_reply(pkt, req, real_idx);
+	/* This comes after redispatch, which may have moved the entry back to this port. */
+	if (lport_is_superseded(lport))
+		return VERDICT_UNSOLICITED;
 	if (!nat_match_reply(req, real_idx, service_idx))
 		return migrate_in_progress() ? VERDICT_CONTENDED : VERDICT_NO_CONNECTION;
 	if (req->should_promote)

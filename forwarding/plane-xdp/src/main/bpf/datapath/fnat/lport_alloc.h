@@ -234,8 +234,7 @@ static __always_inline bool lport_is_owned_by(struct flow *flow, const struct lo
 	if (!conn_find_ref(flow, ref))
 		return false;
 	conn_lport = conn_lport_read(ref->conn_lport);
-	return conn_lport.owner_tag == ref->owner_tag && conn_lport.port == lport->port &&
-	       (conn_lport.addr_flags & (MAX_LOCAL_ADDRS - 1)) == lport->addr_idx;
+	return conn_lport.owner_tag == ref->owner_tag && conn_lport_is(&conn_lport, lport);
 }
 
 /*

@@ -171,8 +171,7 @@ __noinline int redispatch_is_current_server(struct conn_request *req, __u32 real
 	conn_lport = conn_lport_read(ref.conn_lport);
 	return (req->meta & REAL_MASK) == real_idx &&
 	       (!lport ||
-		(conn_lport.owner_tag == ref.owner_tag && conn_lport.port == lport->port &&
-		 (conn_lport.addr_flags & (MAX_LOCAL_ADDRS - 1)) == lport->addr_idx));
+		(conn_lport.owner_tag == ref.owner_tag && conn_lport_is(&conn_lport, lport)));
 }
 
 /*

@@ -17,6 +17,7 @@ import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lab.ExternalCommand;
 import dev.sluice.linux.socket.TcpAckProbe;
+import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Features;
@@ -57,6 +58,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @CsvSource({"XDP, IPV4", "XDP, IPV6", "TC, IPV4", "TC, IPV6"})
 class SharedClientPortTest {
   private static final int CLIENT_PORT = 4000;
+  private static final int FIN = Frame.FIN | Frame.ACK;
   private static @Nullable ForwardNet net;
 
   /** The services with several ports, and two ways for a connection to have a local port. */
@@ -253,6 +255,76 @@ class SharedClientPortTest {
       assertThat(r.send(second)).as("while the first is half closed").isNull();
       r.forward(first.reply(Frame.FIN | Frame.ACK));
       assertWorks(r, connect(r, 2001));
+    });
+  }
+
+  /** Closes a connection, except that the last acknowledgment does not reach the server. */
+  private static Connection closeWithLoss(RedispatchRig r, Connection connection) {
+    r.forward(connection.reply(FIN));
+    r.forward(connection.ack.next(FIRST + 1, connection.ack.acknowledges(), FIN));
+    return connection;
+  }
+
+  private static List<String> states(RedispatchRig r) {
+    return r.rig.plane.connections(10).stream()
+        .filter(connection -> connection.clientPort() == CLIENT_PORT)
+        .map(DataPlane.Connection::state)
+        .toList();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"ALL_PORTS", "FTP", "MARK"})
+  void theRepeatedFinOfAnEndedConnectionDoesNotEndTheNextOne(Kind kind) {
+    run((_, r) -> {
+      serve(r, kind);
+      Connection ended = closeWithLoss(r, connect(r, 2000));
+      Segment syn = r.syn(CLIENT_PORT, 2001);
+      Segment atServer = r.forward(syn);
+      r.send(ended.reply(FIN));
+      r.pass(1);
+      assertThat(r.forward(syn).port()).as("the repeated SYN's port").isEqualTo(atServer.port());
+
+      var next = new Connection(ack(r.forward(acceptance(atServer))), atServer);
+      r.forward(next.ack);
+      r.send(ended.reply(FIN));
+      r.pass(300);
+      assertWorks(r, next);
+    });
+  }
+
+  /** The client would acknowledge a number that the server has not sent on the current port. */
+  @Test
+  void theSynAckForAnEarlierLocalPortDoesNotReachTheClient() {
+    run((_, r) -> {
+      r.features = Features.NONE;
+      r.serve(1);
+      Connection ended = closeWithLoss(r, connect(r, 80));
+      Connection next = connect(r, 80);
+      assertThat(next.atServer.port()).isNotEqualTo(ended.atServer.port());
+
+      assertThat(r.send(acceptance(ended.atServer))).isNull();
+      assertThat(r.rig.verdict(Verdict.UNSOLICITED)).isOne();
+      assertWorks(r, next);
+    });
+  }
+
+  /** The client resets a late SYN-ACK, and acknowledges a late FIN from its state TIME_WAIT. */
+  @Test
+  void lateSegmentsOfEarlierConnectionsDoNotReopenAnEndedEntry() {
+    run((_, r) -> {
+      r.features = Features.NONE;
+      serve(r, Kind.MARK);
+      Connection first = closeWithLoss(r, connect(r, 2000));
+      Connection second = closeWithLoss(r, connect(r, 2001));
+      closeWithLoss(r, connect(r, 2001));
+
+      if (r.send(acceptance(second.atServer)) != null) {
+        r.send(second.ack.next(FIRST + 1, 0, Frame.RST));
+      }
+      if (r.send(first.reply(FIN)) != null) {
+        r.send(first.ack);
+      }
+      assertThat(states(r)).containsExactly("TIME_WAIT");
     });
   }
 
