@@ -239,9 +239,8 @@ static __always_inline bool conn_is_stale_closed(struct conn_request *req, struc
  */
 static __always_inline bool conn_syn_awaits_end(struct conn_request *req, __u32 meta)
 {
-	return req->event == EV_SYN && config.knobs & KNOB_AWAITING_SYNC && sync_is_enabled() &&
-	       state_is_established(conn_state(meta)) && conn_may_have_lport(meta) &&
-	       sync_wait_track(req->flow.key, req->flow.now, 0);
+	return req->event == EV_SYN && state_is_established(conn_state(meta)) &&
+	       conn_may_have_lport(meta) && sync_awaits_end(req->flow.key, req->flow.now);
 }
 
 /*

@@ -271,6 +271,26 @@ __noinline int migrate_has_same_lport(struct flow *flow, struct migrated_port *p
 }
 
 /*
+ * Sets both the flow's entry and the copy to TIME_WAIT if one has the client's FIN and the other the server's, because
+ * the VIP has moved between the two. The copy must have the entry's local port, and the caller holds the flow's lock. A
+ * half-closed entry would block the client's next connection to another port of the service (source_port_reuse.h).
+ */
+__noinline int migrate_merge_fins(struct flow *flow, struct migrated_conn *copy)
+{
+	__u32 meta;
+	struct conn *conn = flow && copy ? conn_find(TABLE_MAIN, flow, &meta) : NULL;
+
+	if (!conn || (meta & REAL_MASK) != copy->real_idx ||
+	    (1ULL << conn_state(meta) | 1ULL << (copy->state & STATE_MASK)) !=
+		    (1ULL << ST_FIN_WAIT | 1ULL << ST_CLOSE_WAIT))
+		return 0;
+	conn_set_state(conn, meta, ST_TIME_WAIT);
+	sync_flag_change(conn, false);
+	copy->state = ST_TIME_WAIT;
+	return 0;
+}
+
+/*
  * Imports one connection with its local port, and returns an enum port_outcome. If the port cannot be restored, the
  * entry is deleted.
  */
@@ -299,6 +319,8 @@ __noinline int migrate_conn_with_lport(struct migrated_port *port_copy)
 	if (!lock)
 		return OUTCOME_TABLE_FULL;
 	same_port = migrate_has_same_lport(&flow, port_copy);
+	if (same_port && config.knobs & KNOB_AWAITING_SYNC)
+		migrate_merge_fins(&flow, &port_copy->conn);
 	result = same_port && migrate_merge_handshake(&flow, &port_copy->conn)
 			 ? INSERT_OK
 			 : migrate_insert_if_newer(&flow, &port_copy->conn, !same_port);

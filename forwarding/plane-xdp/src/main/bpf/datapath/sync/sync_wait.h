@@ -109,6 +109,16 @@ __noinline int sync_request_should_wait(__u64 key, __u32 now, __u32 event)
 	return sync_wait_track(key, now, 0);
 }
 
+/*
+ * Returns whether a SYN that finds this entry in a handover must wait, because the end of the entry's connection may yet
+ * arrive from the other director.
+ */
+static __always_inline bool sync_awaits_end(__u64 key, __u32 now)
+{
+	return config.knobs & KNOB_AWAITING_SYNC && sync_is_enabled() &&
+	       sync_wait_track(key, now, 0);
+}
+
 /* Returns whether a peer's handshake has been imported within the last two seconds. */
 static __always_inline bool sync_peers_are_opening(__u32 now)
 {
