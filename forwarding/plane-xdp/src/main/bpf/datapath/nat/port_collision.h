@@ -15,7 +15,7 @@
  * in:       a flow (client address, client port and service) that is about to get an entry, and its real server
  * out:      whether another service's entry stays, so that the flow is refused; an entry that loses is deleted
  * maps:     conns, embryos, hints (a cache of the aliases that each client uses) (read, write), nat_table, reals,
- *           loads, services (read), signals (the ring buffer that wakes the daemon; write)
+ *           loads, services (read), signals (the ring buffer that wakes the daemon; write); the maps of sync_wait.h
  * verdicts: none; the caller drops a refused packet as collision
  *
  * Which side wins depends on the claimant, that is, on what asks for the new entry:

@@ -261,10 +261,11 @@ __noinline int redispatch_classify_syn(struct conn_request *req)
 	    req->flow.now - READ_ONCE(ref.conn->last_seen) >= MIN_SYN_RETRANSMIT_DELAY)
 		handshake_stats_on_syn(req->meta & REAL_MASK, req->flow.now, true);
 	/*
-	 * SYN_KEEP_SERVER bypasses conn_update_state(). The entry may be a peer's record of the client's previous
-	 * connection, and the copy of that connection's end must not appear newer than this handshake.
+	 * SYN_KEEP_SERVER does not refresh the entry, which must expire if its server is dead. In a handover, though, the
+	 * entry may be a peer's record of the client's previous connection, whose end must not appear newer than this SYN.
 	 */
-	WRITE_ONCE(ref.conn->last_seen, req->flow.now);
+	if (config.knobs & KNOB_AWAITING_SYNC)
+		WRITE_ONCE(ref.conn->last_seen, req->flow.now);
 	/*
 	 * A SYN with data never moves. Nor does a SYN that a drained server may have accepted: that server retransmits
 	 * its SYN-ACK at the same time as the client its SYN, so the client may be connected by now.

@@ -272,8 +272,10 @@ __noinline int migrate_has_same_lport(struct flow *flow, struct migrated_port *p
 
 /*
  * Sets both the flow's entry and the copy to TIME_WAIT if one has the client's FIN and the other the server's, because
- * the VIP has moved between the two. The copy must have the entry's local port, and the caller holds the flow's lock. A
- * half-closed entry would block the client's next connection to another port of the service (source_port_reuse.h).
+ * the VIP has moved between the two. The copy must have the entry's local port, and the caller holds the flow's lock.
+ *
+ * The FINs may also belong to two connections of the client. So this is done only in a multiport service, where a
+ * half-closed entry would block the client's next connection to another port (source_port_reuse.h).
  */
 __noinline int migrate_merge_fins(struct flow *flow, struct migrated_conn *copy)
 {
@@ -281,6 +283,7 @@ __noinline int migrate_merge_fins(struct flow *flow, struct migrated_conn *copy)
 	struct conn *conn = flow && copy ? conn_find(TABLE_MAIN, flow, &meta) : NULL;
 
 	if (!conn || (meta & REAL_MASK) != copy->real_idx ||
+	    !svc_is_multiport(TABLE_AT(services, flow->service_idx)) ||
 	    (1ULL << conn_state(meta) | 1ULL << (copy->state & STATE_MASK)) !=
 		    (1ULL << ST_FIN_WAIT | 1ULL << ST_CLOSE_WAIT))
 		return 0;

@@ -183,6 +183,22 @@ class ReconnectInHandoverTest {
     });
   }
 
+  /** Outside a handover, the two FINs belong to two connections of the client. */
+  @Test
+  void finsDoNotAddUpAfterTheHandover() {
+    run(r -> {
+      Connection first = connect(r);
+      copyTable(r);
+      byte[] _ = r.forward(r.master, first.serverFin);
+      byte[] _ = r.forward(r.backup, first.clientFin);
+      r.backup.plane.awaitConnections(false);
+
+      copyTable(r);
+
+      assertThat(r.send(r.backup, nextSyn(81)).forwarded(hook)).isFalse();
+    });
+  }
+
   /** A server in TIME_WAIT acknowledges a probe, which would make the entry newer than its end. */
   @Test
   void noProbeKeepsTheEndOfAConnectionFromArriving() {
@@ -208,10 +224,12 @@ class ReconnectInHandoverTest {
     run(r -> {
       Connection _ = connect(r);
       copyTable(r);
-      for (double seconds : List.of(0.8, 1.9)) {
-        setClocks(r, seconds);
-        assertThat(r.send(r.backup, nextSyn(81)).forwarded(hook)).isFalse();
-      }
+      setClocks(r, 0.8);
+      assertThat(r.send(r.backup, nextSyn(81)).forwarded(hook)).isFalse();
+      assertThat(probes(r)).isZero();
+
+      setClocks(r, 1.9);
+      assertThat(r.send(r.backup, nextSyn(81)).forwarded(hook)).isFalse();
       assertThat(probes(r)).isOne();
     });
   }
