@@ -268,10 +268,12 @@ __noinline int redispatch_classify_syn(struct conn_request *req)
 		WRITE_ONCE(ref.conn->last_seen, req->flow.now);
 	/*
 	 * A SYN with data never moves. Nor does a SYN that a drained server may have accepted: that server retransmits
-	 * its SYN-ACK at the same time as the client its SYN, so the client may be connected by now.
+	 * its SYN-ACK at the same time as the client its SYN, so the client may be connected by now. A handshake without
+	 * a record may have been accepted too, because the SYN-ACK frees the record's slot.
 	 */
 	if (req->has_data ||
-	    (real_is_drained(real) && (server_accepted || !real_replies_pass_here(req->meta))))
+	    (real_is_drained(real) &&
+	     (server_accepted || !handshake_find(&req->flow) || !real_replies_pass_here(req->meta))))
 		return SYN_KEEP_SERVER;
 	if (conn_state(req->meta) == ST_SYNACK) /* a SYN has carried data or, with secure_tcp, a SYN-ACK has passed */
 		return server_accepted ? SYN_ORDINARY : SYN_KEEP_SERVER;

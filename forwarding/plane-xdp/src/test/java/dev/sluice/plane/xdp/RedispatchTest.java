@@ -402,6 +402,23 @@ class RedispatchTest {
         });
   }
 
+  /** The record of an answered handshake gives way to any new handshake. */
+  @Test
+  void aDrainedServerKeepsAHandshakeThatHasLostItsRecord() {
+    with(
+        TRANSLATING,
+        r -> {
+          r.serve(3);
+          Segment syn = r.syn(1000);
+          Segment sent = r.forward(syn);
+          r.forward(acceptance(sent));
+          r.rig.plane.maps().map("handshakes").mmap().fill((byte) 0);
+          r.pass(1);
+          r.lose(server(sent), Exclusion.DRAINED);
+          assertThat(r.serverOf(syn)).isEqualTo(server(sent));
+        });
+  }
+
   @Test
   void aServerThatHasAnsweredKeepsItsClientThoughItRefusesADuplicate() {
     with(
