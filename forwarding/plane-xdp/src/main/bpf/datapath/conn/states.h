@@ -281,12 +281,13 @@ static __always_inline void conn_update_state(struct conn *conn, __u32 meta, __u
 	changed = next != state;
 	/*
 	 * In a handover, the packet may belong to the client's next connection, which began at the other director. The
-	 * peers must hear of its FIN. If it needs its own local port, its copy must remain newer than this entry.
+	 * peers must hear of its FIN, even if the entry is already closed or half closed. If that connection needs its
+	 * own local port, its copy must remain newer than an entry in TIME_WAIT.
 	 */
-	if (unlikely(state == ST_TIME_WAIT) && next == state && config.knobs & KNOB_AWAITING_SYNC) {
+	if (unlikely(config.knobs & KNOB_AWAITING_SYNC) && next == state) {
 		if (event == EV_FIN)
 			changed = true;
-		else if (conn_may_have_lport(meta))
+		else if (state == ST_TIME_WAIT && conn_may_have_lport(meta))
 			return;
 	}
 	if (next != state)

@@ -1106,6 +1106,33 @@ class RecordsTest {
     });
   }
 
+  /**
+   * The entry is the first connection's, because the copy of the second was taken for a late one.
+   */
+  @ParameterizedTest
+  @EnumSource(names = {"DR", "TUN", "NAT"})
+  void theEndOfTheNextConnectionIsSentThoughItFindsAHalfClosedEntry(ForwardingMethod method) {
+    run(r -> {
+      r.apply(table(method));
+      for (int flags : List.of(SYN, ACK, FIN | ACK)) {
+        byte[] _ = r.forward(r.master, r.request(1, flags, 501));
+      }
+      var _ = r.records();
+      copyTable(r);
+      ConnectionStore store = r.backup.plane.connectionStore();
+      long sent = store.scan();
+      r.backup.plane.setClock(1000.3);
+      r.backup.plane.awaitConnections(true);
+
+      byte[] _ = r.forward(r.backup, r.request(1, FIN | ACK, 501));
+
+      long _ = store.scan();
+      assertThat(store.readChanges(sent, 0).connections())
+          .extracting(SyncedConnection::idle)
+          .containsExactly(0);
+    });
+  }
+
   /** The new master has taken the second connection's copy for a late one of the first. */
   @Test
   void theEndOfTheNextConnectionIsSentThoughItFindsAnEndedEntry() {
