@@ -200,6 +200,9 @@ class KubernetesTest {
     cluster.service("dns", "dns", "", LOCAL + ports);
     cluster.service("dns-pods", "dns", TO_PODS, ports);
     List<String> addresses = List.of(cluster.awaitAddress("dns"), cluster.awaitAddress("dns-pods"));
+    // A flow that reaches a node before kube-proxy's rules can keep its untranslated conntrack
+    // entry, so other ports wait for those rules.
+    addresses.forEach(address -> await("dns1", () -> ask(0, address, 53), "dns1"::equals));
     addresses.forEach(address -> await("dns1", () -> ask(5353, address, 53), "dns1"::equals));
     SimulatedKubernetesPod _ = cluster.pod("dns2", 2, "dns");
     old.remove();
