@@ -57,12 +57,22 @@ __noinline int conn_check_reuse(struct conn_request *req)
 	if (!real)
 		goto out;
 	if (!DRY_RUN && conn_is_orphan(conn_state(meta), READ_ONCE(conn->last_seen), req->flow.now)) {
-		/* The client repeats its SYN, which the server may have accepted. */
-		WRITE_ONCE(conn->last_seen, req->flow.now);
-		conn_set_state(conn, meta, ST_SYN_RECV);
-	} else if (!(real->flags & (REAL_REMOVED | REAL_LOST | REAL_DRAINED)) &&
-		   state_progress(conn_state(meta)) >= PROGRESS_CLOSING &&
-		   conn_is_usable(conn, meta, req->event, req->flow.now)) {
+		__u32 age = req->flow.now - READ_ONCE(conn->last_seen) + config.timeout[ST_ESTABLISHED];
+
+		/*
+		 * Within a handshake's timeout, the client may repeat a SYN that the server has accepted. Later, the
+		 * entry counts as one that has ended and fallen silent.
+		 */
+		WRITE_ONCE(conn->last_seen, req->flow.now - SYN_DUPLICATE_WINDOW);
+		if (age <= config.timeout[ST_SYN_RECV]) {
+			WRITE_ONCE(conn->last_seen, req->flow.now);
+			conn_set_state(conn, meta, ST_SYN_RECV);
+			goto out;
+		}
+	}
+	if (!(real->flags & (REAL_REMOVED | REAL_LOST | REAL_DRAINED)) &&
+	    state_progress(conn_state(meta)) >= PROGRESS_CLOSING &&
+	    conn_is_usable(conn, meta, req->event, req->flow.now)) {
 		int template_idx = persist_find_template(req);
 
 		if (!template_idx)

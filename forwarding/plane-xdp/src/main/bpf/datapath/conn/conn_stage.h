@@ -188,18 +188,16 @@ __noinline int conn_handle_lost_server(struct conn_request *req)
 }
 
 /*
- * Returns whether a SYN stays with its entry's server although that server is drained. There are two such cases.
+ * Returns whether a SYN stays with its entry's server although that server is drained. It does if the entry is open.
  *
- * A retransmitted SYN stays, because the server retransmits its SYN-ACK at the same time, and the client may accept
- * that SYN-ACK. In a multiport service, a SYN on an established entry may be a second connection from the same client
- * port, and another server would reset the first connection.
+ * The SYN may be a retransmission, also on a stale established entry. The server then retransmits its SYN-ACK at the
+ * same time, and the client may accept that. Otherwise the SYN may be forged, or be that of a second connection to a
+ * multiport service, and another server would reset the entry's connection.
  */
 static __always_inline bool conn_syn_stays_in_drain(struct conn_request *req, struct real *real,
 						    __u32 meta)
 {
-	return req->event == EV_SYN && real_is_drained(real) && state_is_active(conn_state(meta)) &&
-	       (state_is_half_open(conn_state(meta)) ||
-		svc_is_multiport(TABLE_AT(services, req->flow.service_idx)));
+	return req->event == EV_SYN && real_is_drained(real) && state_is_active(conn_state(meta));
 }
 
 /*
@@ -318,7 +316,7 @@ __noinline int synproxy_should_check_ack(struct conn_request *req, __u32 state, 
 	}
 	if (state != ST_TIME_WAIT && state != ST_CLOSE &&
 	    (state != ST_SYNACK || idle <= (__s32)config.half_second) && !migrate_in_progress() &&
-	    !sync_peers_are_opening(req->flow.now))
+	    !sync_has_peer_handshakes(req->flow.now))
 		return 0;
 	synproxy_request_challenge(&req->flow);
 	auth->check = COOKIE_CHECK_REQUESTED;

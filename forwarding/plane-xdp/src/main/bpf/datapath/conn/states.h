@@ -407,9 +407,12 @@ static __always_inline void conn_update_state(struct conn *conn, __u32 meta, __u
 					      bool has_states, __u32 side)
 {
 	__u32 state = conn_state(meta);
-	__u32 next = has_states ? conn_next_state(conn, side, state, event) : state;
 	__u32 last_seen = READ_ONCE(conn->last_seen);
 	bool opens = has_states && (event == EV_SYN || event == EV_INIT);
+	/* The server's segment, too, shows that an orphan is alive. */
+	bool revives = side == SIDE_SERVER && !opens && conn_is_orphan(state, last_seen, now);
+	__u32 next = has_states ? conn_next_state(conn, side, revives ? ST_ESTABLISHED_NEW : state, event)
+				: state;
 
 	/*
 	 * An entry in a …_NEW state is left unchanged for half a second, and is confirmed after that. A SYN or SYN-ACK

@@ -441,6 +441,9 @@ __noinline int lport_probe(struct fnat_request *fnat, __u32 i)
 		fnat->search.best_step = step;
 	}
 	usage = fnat->search.best_usage;
+	/* Another director's free slot is better than the port of a handshake. */
+	if (fnat->search.slot_share && usage == LPORT_USAGE_HALF_OPEN && usage > fnat->search.accepted_usage)
+		return 0;
 	return usage <= fnat->search.accepted_usage ||
 	       (usage == LPORT_USAGE_IDLE && i >= LPORT_PROBES_BEFORE_IDLE) ||
 	       (usage < LPORT_USAGE_BUSY && i >= LPORT_PROBES_BEFORE_HALF_OPEN);

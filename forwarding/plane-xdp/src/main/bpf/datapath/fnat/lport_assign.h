@@ -138,7 +138,7 @@ static __always_inline bool lport_assign(struct fnat_request *fnat, struct conn_
 
 /*
  * Returns whether the port in `conn_lport` is still assigned to this flow at this server and server port. Sets
- * fnat->lport_slot in either case.
+ * fnat->lport_slot in either case. Two ports of a server can have the same slots, and only UDP can share the record.
  */
 static __always_inline bool lport_matches_request(struct fnat_request *fnat,
 						  const struct conn_lport *conn_lport)
@@ -150,7 +150,8 @@ static __always_inline bool lport_matches_request(struct fnat_request *fnat,
 	lport = TABLE_AT(local_ports, fnat->lport_slot);
 	return lport && READ_ONCE(lport->key) == fnat->flow.key &&
 	       lport->real_idx == fnat->real_idx && lport->port == conn_lport->port &&
-	       lport->addr_idx == (conn_lport->addr_flags & (MAX_LOCAL_ADDRS - 1));
+	       lport->addr_idx == (conn_lport->addr_flags & (MAX_LOCAL_ADDRS - 1)) &&
+	       (lport->server_port == fnat->server_port || fnat->protocol != IPPROTO_TCP);
 }
 
 /*

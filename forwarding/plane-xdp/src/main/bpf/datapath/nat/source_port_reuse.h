@@ -63,7 +63,8 @@ static __always_inline bool collision_lport_differs(struct flow *flow, struct co
 		return false;
 	lport = TABLE_AT(local_ports, lport_slot(real_idx, conn_lport.addr_flags, server_port,
 						 IPPROTO_TCP, conn_lport.port));
-	return lport && (READ_ONCE(lport->key) != flow->key || lport->port != conn_lport.port);
+	return lport && (READ_ONCE(lport->key) != flow->key || lport->port != conn_lport.port ||
+			 lport->server_port != server_port);
 }
 
 /*

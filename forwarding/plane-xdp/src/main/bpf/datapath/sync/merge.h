@@ -100,9 +100,9 @@ static __always_inline int merge_by_time(__u32 state, __s32 newer_by,
  */
 static __always_inline int merge_same_conn(__u32 state, __s32 newer_by, __u32 copy_state)
 {
-	if (state == ST_CLOSE && newer_by > (__s32)config.half_second)
+	if (state_progress(state) == PROGRESS_RESET && newer_by > (__s32)config.half_second)
 		return MERGE_REPLACE;
-	if (copy_state == ST_CLOSE && newer_by < -(__s32)config.half_second)
+	if (state_progress(copy_state) == PROGRESS_RESET && newer_by < -(__s32)config.half_second)
 		return MERGE_KEEP;
 	return MERGE_JOIN;
 }
@@ -117,6 +117,7 @@ __noinline int merge_decide(struct conn *conn, struct migrated_conn *copy, __u32
 	__u32 meta, state, last_seen;
 	__s32 newer_by;
 	__u64 stamp;
+	bool follows;
 
 	if (!conn || !service)
 		return MERGE_KEEP;
@@ -135,9 +136,15 @@ __noinline int merge_decide(struct conn *conn, struct migrated_conn *copy, __u32
 	}
 	if (conn_is_expired(meta, now - last_seen))
 		return MERGE_REPLACE;
+	/*
+	 * A backup's entry may be left from its own time as master, and nobody else may have heard of it. The serving
+	 * director's entry is the one that the client's packets take.
+	 */
+	follows = copy->kind == MIGRATED_FROM_PEER && READ_ONCE(service->served_by_peer) &&
+		  !(config.knobs & KNOB_AWAITING_SYNC);
 	/* A UDP flow has no beginning, and belongs to the director that gets its packets. */
 	if (state == ST_UDP || state == ST_UDP_NEW)
-		return merge_by_time(state, newer_by, copy, same);
+		return follows && !same ? MERGE_REPLACE : merge_by_time(state, newer_by, copy, same);
 	if (!stamp || !copy->stamp || (stamp ^ copy->stamp) <= STAMP_UNPROVEN) {
 		if (conn_is_orphan(copy->state, copy->last_seen, now))
 			return same && state_is_half_open(state) ? MERGE_JOIN : MERGE_KEEP;
@@ -148,17 +155,13 @@ __noinline int merge_decide(struct conn *conn, struct migrated_conn *copy, __u32
 	}
 	if (same && state_is_template(state))
 		return MERGE_JOIN;
-	/*
-	 * A backup's entry may be left from its own time as master, and nobody else may have heard of it. The serving
-	 * director's entry is the one that the client's packets take.
-	 */
-	if (copy->kind == MIGRATED_FROM_PEER && READ_ONCE(service->served_by_peer) &&
-	    !(config.knobs & KNOB_AWAITING_SYNC) &&
-	    (state_is_template(state) || newer_by > (__s32)config.half_second))
+	if (follows && (state_is_template(state) || newer_by > (__s32)config.half_second))
 		return MERGE_REPLACE;
+	/* The handshake may be a late duplicate of the established connection's own. */
+	if (state_is_established(state) && state_progress(copy->state) < PROGRESS_OPEN &&
+	    (same || copy->stamp & STAMP_UNPROVEN))
+		return same && copy->stamp > stamp ? MERGE_JOIN : MERGE_KEEP;
 	if (copy->stamp & STAMP_UNPROVEN) {
-		if (state_is_established(state) && state_progress(copy->state) < PROGRESS_OPEN)
-			return same && copy->stamp > stamp ? MERGE_JOIN : MERGE_KEEP;
 		if (state_is_established(state) && !same && !(stamp & STAMP_UNPROVEN))
 			return MERGE_KEEP;
 	} else if (stamp & STAMP_UNPROVEN && !same && state_is_established(state) &&

@@ -40,6 +40,14 @@ static __always_inline bool migrate_is_from_peer(const struct migrated_conn *cop
 	return copy->kind == MIGRATED_FROM_PEER;
 }
 
+/* Returns whether another director was serving the entry's service when its connections were last copied here. */
+static __always_inline bool migrate_is_served_by_peer(struct conn *conn)
+{
+	struct service *service = TABLE_AT(services, READ_ONCE(conn->key) >> SERVICE_SHIFT);
+
+	return service && READ_ONCE(service->served_by_peer);
+}
+
 #define MIGRATE_CONN_BATCH 84
 
 /*
@@ -169,13 +177,17 @@ __noinline int migrate_update(struct flow *flow, struct migrated_conn *copy, str
 __noinline int migrate_correct_peer(struct migrated_conn *copy, struct conn *conn, __u32 same)
 {
 	__u64 stamp = conn_stamp(conn);
+	__u32 meta;
 
 	if (!copy || !conn || !migrate_is_from_peer(copy) || !copy->stamp)
 		return 0;
+	meta = READ_ONCE(conn->meta);
 	if (copy->state == ST_UDP ? !same
 				  : stamp > (copy->stamp | STAMP_UNPROVEN) ||
-					    (stamp == copy->stamp && copy->state == ST_CLOSE &&
-					     state_is_established(conn_state(READ_ONCE(conn->meta))))) {
+					    (stamp == copy->stamp && state_progress(copy->state) == PROGRESS_RESET &&
+					     state_is_established(conn_state(meta)))) {
+		if (conn_state(meta) == ST_UDP_NEW) /* which is never reported */
+			conn_set_state(conn, meta, ST_UDP);
 		sync_flag_change(conn, false);
 		sync_flag_change(conn, true);
 	}
@@ -205,6 +217,7 @@ enum port_match {
  *
  * If the result says more than a peer's copy, the entry is flagged as changed, so that this peer hears of it. So is a
  * master's entry that gets another server, because the backup may just have taken the former one (merge.h).
+ * Directors that serve at the same time report only such templates, or all would repeat each reuse of a port.
  *
  * A copy without a port leaves a full NAT entry its port, which the server would otherwise reset. The copy may come
  * from a director that reaches the server by another forwarding method, or that has reallocated the port.
@@ -240,7 +253,9 @@ __noinline int migrate_merge(struct flow *flow, struct migrated_conn *copy, __u3
 		migrate_join(flow, copy, ref.conn);
 	has_update = copy->kind < MIGRATED_FROM_PEER ||
 		   (migrate_is_from_peer(copy) && copy->stamp && copy->state != state) ||
-		   (migrate_is_from_peer(copy) && ref.conn && !same && !(config.knobs & KNOB_SYNC_SHARED)) ||
+		   (migrate_is_from_peer(copy) && ref.conn && !same &&
+		    (state_is_template(state) ? !migrate_is_served_by_peer(ref.conn)
+					      : !(config.knobs & KNOB_SYNC_SHARED))) ||
 		   (ref.table == TABLE_EMBRYONIC && conn_is_orphan(state, copy->last_seen, flow->now));
 	if (ref.conn && action == MERGE_REPLACE &&
 	    !(same && port_match == PORT_UNKNOWN && real_is_fnat(copy->real_idx) &&

@@ -60,14 +60,6 @@ enum port_outcome {
 
 #define MIGRATE_PORT_BATCH 42
 
-/* Returns whether another director was serving the entry's service when its connections were last copied here. */
-static __always_inline bool migrate_is_served_by_peer(struct conn *conn)
-{
-	struct service *service = TABLE_AT(services, READ_ONCE(conn->key) >> SERVICE_SHIFT);
-
-	return service && READ_ONCE(service->served_by_peer);
-}
-
 /*
  * Returns whether the connection `conn`, which owns a local port here, must give up that port to the peer's connection
  * `flow`.
@@ -95,8 +87,8 @@ static __always_inline bool migrate_owner_yields_lport(struct conn *conn, struct
 /*
  * Locks the local port in `slot` for the imported flow, whose connection is in `state`. If another flow owns the port,
  * that flow is locked during the decision, as in lport_claim(). The owner may lose the port, but never to a connection
- * that is already closed. Returns an enum port_outcome, where OUTCOME_INSERTED means that the port is locked for the
- * caller.
+ * that is already closed, and to an orphan only if it is closed itself. Returns an enum port_outcome, where
+ * OUTCOME_INSERTED means that the port is locked for the caller.
  */
 __noinline int migrate_lock_lport(struct flow *flow, __u32 slot, __u32 port, __u32 state)
 {
@@ -120,7 +112,9 @@ __noinline int migrate_lock_lport(struct flow *flow, __u32 slot, __u32 port, __u
 			return OUTCOME_CONTENDED;
 	}
 	owned = key && key != flow->key && lport_is_owned_by(&other, lport, &ref);
-	if (owned && (state_is_closed(state) || !migrate_owner_yields_lport(ref.conn, flow))) {
+	if (owned && (state_is_closed(state) ? !conn_is_orphan(state, flow->last_seen, flow->now) ||
+						       !state_is_closed(conn_state(READ_ONCE(ref.conn->meta)))
+					     : !migrate_owner_yields_lport(ref.conn, flow))) {
 		/* With another number, a port of another server or local address occupies the slot. */
 		outcome = lport->port == port ? OUTCOME_CLASHED : OUTCOME_TABLE_FULL;
 	} else if (lport_lock(lport, key, flow->key)) {

@@ -37,7 +37,8 @@ static __always_inline struct local_port *synproxy_find_entry_lport(struct flow 
 		return NULL;
 	lport = TABLE_AT(local_ports, lport_slot(real_idx, conn_lport.addr_flags, server_port,
 						 IPPROTO_TCP, conn_lport.port));
-	return PTR_IF(lport && READ_ONCE(lport->key) == flow->key && lport->port == conn_lport.port,
+	return PTR_IF(lport && READ_ONCE(lport->key) == flow->key && lport->port == conn_lport.port &&
+			      lport->server_port == server_port,
 		      lport);
 }
 
@@ -56,8 +57,10 @@ static __always_inline bool synproxy_lport_has_cookie(const struct local_port *l
 	struct synproxy_port *proxy = synproxy_port_of(lport);
 	__u32 cookie;
 
-	/* The port then has the number of a later SYN, whose retransmission may have got this cookie. */
-	if (proxy && proxy->state & SYNPROXY_OTHER_SYN)
+	/* In both cases, the port has the number of a SYN that got no cookie, but whose retransmission may have. */
+	if (!proxy)
+		return false;
+	if (proxy->state & SYNPROXY_OTHER_SYN)
 		return proxy->original_first_seq ==
 		       auth->first_seq + lport->seq_delta - lport->header_len;
 	if (delivery_state(lport) != DELIVERY_DONE)

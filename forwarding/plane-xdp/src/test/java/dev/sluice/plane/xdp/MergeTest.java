@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.lvs.PlaneSpec;
+import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.Persistence;
 import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.PlaneSyncSettings;
@@ -25,6 +26,7 @@ import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.options.IpvsSysctls;
 import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -188,6 +190,98 @@ class MergeTest {
       insert(r.backup, FullNatTakeoverTest.shared(r.master.plane.connectionStore()));
 
       assertThat(r.send(r.backup, live.request(ACK)).server()).isEqualTo(live.server());
+    });
+  }
+
+  @Test
+  void aLateDuplicateOfTheSynLeavesItsConnectionEstablished() {
+    run((r, d) -> {
+      d.serve(DR);
+      d.close(r.master, d.open(r.master, 4000, 100));
+      Flow flow = d.begin(r.master, 4000, 80, 100_000);
+      var _ = r.share();
+      d.send(r.backup, flow.request(ACK));
+      r.setClocks(1000.1);
+
+      d.send(r.master, flow.syn());
+      var _ = r.share();
+
+      assertThat(states(r.backup)).containsExactly("ESTABLISHED");
+    });
+  }
+
+  private static Flow orphan(TwoDirectors d) {
+    Flow flow = d.begin(d.rig().master, 4000, 80, 100);
+    var _ = d.rig().share();
+    d.rig().backup.plane.connectionStore().keepOrphans(Duration.ZERO, Duration.ofSeconds(5));
+    return flow;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, true", "90, false"})
+  void aSynOnAnOrphanStaysWithADrainedServerOnlyIfItCanBeARetransmission(int age, boolean stays) {
+    run((r, d) -> {
+      d.serve(DR);
+      Flow flow = orphan(d);
+      d.serve(DR, 80, Persistence.NONE, flow.server(), Exclusion.DRAINED);
+      r.setClocks(1000 + age);
+
+      Outcome out = r.send(r.backup, flow.syn());
+
+      assertThat(out.forwarded(hook)).isTrue();
+      assertThat(out.server() == flow.server()).isEqualTo(stays);
+    });
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"NAT", "FULLNAT"})
+  void theServersSegmentKeepsAnOrphanAlive(ForwardingMethod method) {
+    run((r, d) -> {
+      d.serve(method);
+      Flow flow = orphan(d);
+
+      d.send(r.backup, flow.reply(ACK));
+      r.setClocks(1030);
+
+      assertThat(r.send(r.backup, flow.reply(ACK)).forwarded(hook)).isTrue();
+    });
+  }
+
+  /** It may be the retransmission of a SYN that has met a stale entry. */
+  @Test
+  void aSynOnAnEstablishedEntryStaysWithADrainedServer() {
+    run((r, d) -> {
+      d.serve(DR);
+      Flow flow = d.open(r.backup, 4000, 100);
+      d.serve(DR, 80, Persistence.NONE, flow.server(), Exclusion.DRAINED);
+
+      assertThat(r.send(r.backup, flow.syn()).server()).isEqualTo(flow.server());
+    });
+  }
+
+  @Test
+  void aMasterThatSharesOtherServicesReportsATemplateThatACopyHasMoved() {
+    run((r, d) -> {
+      d.serve(DR, 80, d.sticky(), 0);
+      Flow own = d.open(r.master, 4000, 100);
+      var _ = r.records();
+      d.serve(DR, 80, d.sticky(), own.server());
+      r.setClocks(1001);
+      Flow other = d.open(r.backup, 4001, 100);
+      d.serve(DR, 80, d.sticky(), 0);
+      ConnectionStore store = r.master.plane.connectionStore();
+      store.setShared(true);
+      long sent = store.scan();
+
+      insert(r.master, r.table(r.backup));
+      long _ = store.scan();
+
+      assertThat(store.readChanges(sent, 0).connections())
+          .filteredOn(c -> c.state().isTemplate())
+          .extracting(c -> c.server().real().address().getAddress())
+          .singleElement()
+          .satisfies(
+              address -> assertThat((int) address[address.length - 1]).isEqualTo(other.server()));
     });
   }
 

@@ -40,6 +40,11 @@ record TwoDirectors(RecordRig rig) {
 
   /** Applies a service with the servers 11 and 12, of which one may be drained. */
   void serve(ForwardingMethod method, int port, Persistence persistence, int drained) {
+    serve(method, port, persistence, drained, Exclusion.DRAINED_WITHOUT_SESSIONS);
+  }
+
+  void serve(
+      ForwardingMethod method, int port, Persistence persistence, int drained, Exclusion drain) {
     String network = rig.family == Family.IPV4 ? "10.2.0." : "2001:db8:2::";
     FullNat fullNat =
         method == ForwardingMethod.FULLNAT
@@ -48,10 +53,9 @@ record TwoDirectors(RecordRig rig) {
     List<Real> servers = new ArrayList<>();
     for (int n : List.of(11, 12)) {
       int lastByte = rig.family == Family.IPV4 ? n : Integer.parseInt("" + n, 16);
-      Exclusion exclusion =
-          lastByte == drained ? Exclusion.DRAINED_WITHOUT_SESSIONS : Exclusion.NONE;
       var key = new RealKey(Rig.ip(network + n), port);
-      servers.add(new Real(key, 1, method, 0, 0, Tunnel.ipip(), fullNat, exclusion));
+      var real = new Real(key, 1, method, 0, 0, Tunnel.ipip(), fullNat, Exclusion.NONE);
+      servers.add(lastByte == drained ? real.withExclusion(drain) : real);
     }
     var key = Rig.key(Protocol.TCP, rig.family.vip, port);
     rig.apply(
