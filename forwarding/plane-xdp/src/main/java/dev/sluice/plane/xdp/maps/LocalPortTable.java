@@ -187,21 +187,27 @@ public final class LocalPortTable {
     int family = AddressBytes.family(server);
     long local = shortAddress(address(port.addressIndex, family)) * Layout.SECOND_HASH;
     long endpoint = shortAddress(server) | (long) protocol.number() << 48;
-    LocalPort closed = null;
+    long newest = -1;
     for (int candidate : serverPorts) {
       long serverEndpoint = endpoint | (long) EndpointHashTable.swapPortBytes(candidate) << 32;
       long baseSlot = (serverEndpoint * Layout.SERVICE_HASH + local) >>> Layout.SET_SHIFT;
       long slot = (baseSlot + EndpointHashTable.swapPortBytes(port.port & 0xffff)) & (size() - 1);
-      if (belongsTo(slot, connectionKey, port)) {
-        // The client's earlier connection may have had the same number at another server port.
-        LocalPort found = read(slot, family);
-        if (found.offsets().nextSequence() == 0) {
-          return found;
-        }
-        closed = closed == null ? found : closed;
+      // The client's earlier connection may have had the same number at another server port.
+      if (belongsTo(slot, connectionKey, port) && (newest < 0 || isNewer(slot, newest))) {
+        newest = slot;
       }
     }
-    return closed;
+    return newest < 0 ? null : read(newest, family);
+  }
+
+  /** The times are coarse. If they are equal, the port whose connection is open is the newer. */
+  private boolean isNewer(long slot, long other) {
+    int lastEvent = Layout.LocalPort.LAST_EVENT;
+    short later =
+        (short)
+            (ports.get(JAVA_SHORT, slot * portBytes + lastEvent)
+                - ports.get(JAVA_SHORT, other * portBytes + lastEvent));
+    return later == 0 ? ports.get(JAVA_INT, slot * portBytes + nextSequenceOffset) == 0 : later > 0;
   }
 
   /** Like {@link #find}, but tries all 65,535 ports of the server. */

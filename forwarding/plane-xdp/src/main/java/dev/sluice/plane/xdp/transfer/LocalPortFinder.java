@@ -2,6 +2,7 @@ package dev.sluice.plane.xdp.transfer;
 
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.lvs.connection.SyncedConnection.Destination;
 import dev.sluice.lvs.connection.SyncedConnection.LocalPort;
 import dev.sluice.lvs.connection.SyncedConnection.Server;
@@ -179,9 +180,30 @@ final class LocalPortFinder {
       postponedCount++;
     }
     if (found != null) {
-      recentServerPorts[recentCursor] = found.serverPort();
-      recentCursor = (recentCursor + 1) % recentServerPorts.length;
+      remember(found.serverPort());
     }
     return found;
+  }
+
+  /**
+   * Notes the server port of a peer's connection. A new master would otherwise know too few ports,
+   * and could take an old record with the same number for a connection's own. Any thread may call
+   * this, because a lost update only costs a search.
+   */
+  void onCopy(SyncedConnection copy) {
+    if (copy.detail() instanceof LocalPort port && hasManyPorts(copy.server().service())) {
+      remember(port.serverPort());
+    }
+  }
+
+  private void remember(int serverPort) {
+    for (int known : recentServerPorts) {
+      if (known == serverPort) {
+        return;
+      }
+    }
+    int cursor = recentCursor;
+    recentServerPorts[cursor] = serverPort;
+    recentCursor = (cursor + 1) % recentServerPorts.length;
   }
 }

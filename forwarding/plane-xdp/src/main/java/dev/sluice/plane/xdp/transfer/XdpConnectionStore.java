@@ -611,6 +611,7 @@ public final class XdpConnectionStore implements ConnectionStore {
 
   @Override
   public InsertResult insert(List<SyncedConnection> connections) {
+    connections.forEach(portFinder::onCopy);
     return closed ? new InsertResult(0, 0, connections.size()) : importer.insert(connections);
   }
 
