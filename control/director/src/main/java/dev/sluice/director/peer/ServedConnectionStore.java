@@ -83,8 +83,13 @@ public final class ServedConnectionStore implements ConnectionStore {
   }
 
   @Override
-  public long scan() {
+  public void tick() {
     delegate.setShared(shared);
+    delegate.tick();
+  }
+
+  @Override
+  public long scan() {
     return handoverActive
         ? delegate.scanForHandover(excludedServices)
         : delegate.scan(exemptServices, excludedServices);

@@ -52,6 +52,15 @@ class ConnectionSyncPolicyTest {
   }
 
   @Test
+  void onlyAMasterOfAllServicesHasTheTableToItself() {
+    director.hear(inSync(false, false));
+    assertThat(sharing().shared()).isTrue();
+
+    director.become(VrrpState.MASTER);
+    assertThat(sharing().shared()).isFalse();
+  }
+
+  @Test
   void aLostPeerEndsIt() {
     director.hear(inSync(true, false));
     director.hear(peer(APART, null));

@@ -74,6 +74,10 @@ final class ConnectionChangeScanner implements Runnable {
   private @Nullable Scan scanIfNeeded() {
     boolean requested = scanRequested.getAndSet(false);
     try {
+      reader.tick();
+      if (!hasReceivers()) {
+        return null;
+      }
       if (!reader.isQuiet()) {
         lastActiveNanos = System.nanoTime();
       }
@@ -195,7 +199,7 @@ final class ConnectionChangeScanner implements Runnable {
   @Override
   public void run() {
     try (var watch = StallMonitor.watch("the scan of connection sync", StallMonitor.Kind.LOOP)) {
-      while (awaitReceivers()) {
+      while (!closed) {
         watch.dueAt(System.nanoTime());
         onIteration.run();
         long startNanos = System.nanoTime();
@@ -210,13 +214,10 @@ final class ConnectionChangeScanner implements Runnable {
     }
   }
 
-  private boolean awaitReceivers() throws InterruptedException {
+  private boolean hasReceivers() {
     lock.lock();
     try {
-      while (receivers.isEmpty() && !closed) {
-        scannerWakeup.await();
-      }
-      return !closed;
+      return !receivers.isEmpty();
     } finally {
       lock.unlock();
     }

@@ -129,8 +129,12 @@ public final class KernelConnectionStore implements ConnectionStore {
   }
 
   @Override
-  public boolean isQuiet() {
+  public void tick() {
     send(templates.takeDue(clock.getAsLong()), readServices.current());
+  }
+
+  @Override
+  public boolean isQuiet() {
     lostMessages |= !kernel.receive(messages::add);
     return messages.isEmpty() && !lostMessages;
   }
@@ -306,14 +310,21 @@ public final class KernelConnectionStore implements ConnectionStore {
 
   @Override
   public InsertResult insert(List<SyncedConnection> connections) {
+    return insert(connections, Set.of());
+  }
+
+  @Override
+  public InsertResult insert(
+      List<SyncedConnection> connections, Set<VirtualServer.Key> servedByPeers) {
     LocalServiceIndex services = insertServices.current();
     List<SyncedConnection> toSend = new ArrayList<>();
     int unknown = 0;
     for (SyncedConnection connection : connections) {
-      unknown += services.service(connection.server().service()) == null ? 1 : 0;
+      VirtualServer.Key service = connection.server().service();
+      unknown += services.service(service) == null ? 1 : 0;
       SyncedConnection next =
           connection.state().isTemplate()
-              ? templates.onCopy(connection, clock.getAsLong())
+              ? templates.onCopy(connection, servedByPeers.contains(service), clock.getAsLong())
               : withExtraTime(connection);
       if (next != null) {
         toSend.add(next);

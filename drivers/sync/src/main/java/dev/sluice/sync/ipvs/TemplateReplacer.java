@@ -34,22 +34,34 @@ final class TemplateReplacer {
 
   private final SequencedMap<Long, Waiting> waiting = new LinkedHashMap<>();
 
-  /** Notes a template that the kernel has, and returns whether it had another server before. */
-  synchronized boolean remember(SyncedConnection template) {
+  /** Notes a template that the kernel has. */
+  synchronized void remember(SyncedConnection template) {
+    boolean _ = note(template, true);
+  }
+
+  /** Returns whether the template had another server before, which stays unless it is replaced. */
+  private boolean note(SyncedConnection template, boolean replaces) {
     long[] known = servers == null ? new long[SLOTS] : servers;
     servers = known;
     long entry = ConnectionFingerprint.ofEntry(template);
     int slot = (int) entry & (SLOTS - 1);
     long before = known[slot];
-    known[slot] =
+    long after =
         (entry & -1L << Integer.SIZE) | Integer.toUnsignedLong(template.server().real().hashCode());
-    return before != known[slot] && (before ^ entry) >>> Integer.SIZE == 0;
+    boolean moved = before != after && (before ^ entry) >>> Integer.SIZE == 0;
+    known[slot] = moved && !replaces ? before : after;
+    return moved;
   }
 
-  /** Returns what to send the kernel for a peer's template, or null if it has to wait. */
-  synchronized @Nullable SyncedConnection onCopy(SyncedConnection template, long nowNanos) {
+  /**
+   * Returns what to send the kernel for a peer's template, or null if it has to wait.
+   *
+   * @param isBackup if not, the kernel keeps its own template, without which it would schedule anew
+   */
+  synchronized @Nullable SyncedConnection onCopy(
+      SyncedConnection template, boolean isBackup, long nowNanos) {
     long entry = ConnectionFingerprint.ofEntry(template);
-    boolean moved = remember(template);
+    boolean moved = note(template, isBackup) && isBackup;
     if (waiting.computeIfPresent(entry, (_, w) -> new Waiting(template, w.dueNanos)) != null) {
       return null;
     }

@@ -65,6 +65,19 @@ public final class ConnectionStoreReader {
     }
   }
 
+  /** See {@link ConnectionStore#tick}. */
+  public void tick() {
+    lock.lock();
+    try {
+      ConnectionStore store = storeSupplier.get();
+      if (store != null) {
+        store.tick();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Returns the size of the local connection table, or 0 if it is unknown. */
   long slots() {
     ConnectionStore store = storeSupplier.get();

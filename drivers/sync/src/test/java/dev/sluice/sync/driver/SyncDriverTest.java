@@ -123,6 +123,13 @@ class SyncDriverTest {
   }
 
   @Test
+  void theStoreDoesWhatIsDueAlthoughThePeerIsGone() {
+    Node one = node(ONE, 1).with(key, port, TWO);
+
+    until("several ticks", () -> one.store.ticks.get() > 2);
+  }
+
+  @Test
   void aSummaryAndItsEndAreReportedAsChanges() {
     Node one = node(ONE, 1).with(key, port, TWO);
     Node two = node(TWO, 1).with(key, port, ONE);

@@ -2,6 +2,8 @@ package dev.sluice.sync.ipvs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.connection.ConnectionState;
@@ -14,6 +16,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -23,7 +26,9 @@ import org.junit.jupiter.api.Test;
 class KernelConnectionStoreTest {
   private static final ServiceTable SERVICES =
       SyncRecordings.table(
-          List.of("-A -t 10.0.0.1:80 -s rr", "-a -t 10.0.0.1:80 -r 10.1.0.1:80 -g"));
+          List.of("-A -t 10.0.0.1:80 -s rr -p 600", "-a -t 10.0.0.1:80 -r 10.1.0.1:80 -g"));
+
+  private static final VirtualServer.Key WEB = SERVICES.services().getFirst().key();
 
   /** The remaining time of an established connection that has just had a packet. */
   private static final int FRESH = 900;
@@ -141,6 +146,39 @@ class KernelConnectionStoreTest {
     assertThat(store.isQuiet()).isFalse();
     long _ = store.scan();
     assertThat(portsAfter(before)).containsExactly(1);
+  }
+
+  /** Inserts a client's template for each of two servers, and returns what the kernel gets when. */
+  private List<String> moveTemplate(Set<VirtualServer.Key> servedByPeers) {
+    for (String address : List.of("10.1.0.1", "10.1.0.2")) {
+      var real = new RealKey(InetAddress.ofLiteral(address), 80);
+      var server = new SyncedConnection.Server(WEB, real, ForwardingMethod.DR);
+      var template = new SyncedConnection(server, 0, 1, 0, ConnectionState.TEMPLATE, 0, null);
+      kernel.inbound.clear();
+      var _ = store.insert(List.of(template), servedByPeers);
+    }
+    List<String> sent = new ArrayList<>();
+    for (int second = 0; second < 4; second++) {
+      clock.set(TimeUnit.SECONDS.toNanos(second));
+      store.tick();
+      for (byte[] message : kernel.inbound) {
+        for (var entry : IpvsSyncMessageReader.read(ByteBuffer.wrap(message), 0).entries()) {
+          sent.add(second + (entry.timeoutSeconds() == 1 ? " s: expire" : " s: keep"));
+        }
+      }
+      kernel.inbound.clear();
+    }
+    return sent;
+  }
+
+  @Test
+  void aBackupLetsATemplateExpireBeforeItGivesItAnotherServer() {
+    assertThat(moveTemplate(Set.of(WEB))).containsExactly("0 s: expire", "2 s: keep");
+  }
+
+  @Test
+  void aMasterIsNeverWithoutItsTemplate() {
+    assertThat(moveTemplate(Set.of())).containsExactly("0 s: keep");
   }
 
   @Test

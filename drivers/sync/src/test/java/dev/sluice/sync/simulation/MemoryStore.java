@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +36,8 @@ public final class MemoryStore implements ConnectionStore {
   static final int SLOTS = 1 << 20;
 
   private static final int PAGE = 1_000;
+
+  public final AtomicInteger ticks = new AtomicInteger();
 
   private int evictions;
 
@@ -138,6 +141,11 @@ public final class MemoryStore implements ConnectionStore {
   }
 
   @Override
+  public void tick() {
+    ticks.incrementAndGet();
+  }
+
+  @Override
   public synchronized int lastEviction() {
     return evictions;
   }
@@ -149,6 +157,11 @@ public final class MemoryStore implements ConnectionStore {
 
   /** A new object for each call, as the interface allows. */
   private record View(ConnectionStore of) implements ConnectionStore {
+    @Override
+    public void tick() {
+      of.tick();
+    }
+
     @Override
     public long table() {
       return of.table();

@@ -149,6 +149,11 @@ public interface ConnectionStore {
   default void setShared(boolean shared) {}
 
   /**
+   * Does what is due. The thread that scans calls it several times a second, also without peers.
+   */
+  default void tick() {}
+
+  /**
    * Inserts connections of other directors into the table, and merges them with the entries that it
    * has (docs/development/merge.md). A half-open connection also creates its client's persistence
    * template, the entry that keeps a persistent client on its server. A server that is unknown here
