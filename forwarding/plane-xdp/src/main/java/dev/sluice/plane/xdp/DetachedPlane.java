@@ -125,7 +125,7 @@ public final class DetachedPlane implements AutoCloseable {
     writeFakeNextHops();
   }
 
-  private void writeFakeNextHops() {
+  void writeFakeNextHops() {
     RealServerRecords records = new RealServerRecords(plane.maps().reals);
     int features = plane.maps().config.get(JAVA_INT, Layout.Config.FEATURES);
     records.fastPathEnabled((features & Layout.NO_FAST_PATH) == 0);

@@ -19,8 +19,11 @@ import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.connection.ConnectionState;
+import dev.sluice.lvs.connection.SyncRecord;
+import dev.sluice.lvs.connection.SyncRecordServerCache;
 import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.lvs.contract.SampleServices;
+import dev.sluice.plane.xdp.HistoryPast.ClientEnd;
 import dev.sluice.plane.xdp.ModelConnection.Ending;
 import dev.sluice.plane.xdp.Rig.Hook;
 import java.nio.ByteBuffer;
@@ -30,6 +33,7 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -85,6 +89,10 @@ final class History {
   boolean cut;
 
   private final Set<Trait> traits;
+
+  /** With many ports: whether each connection has another one, as with passive FTP. */
+  private final boolean usesNewPorts;
+
   private final Hook hook;
   private final ForwardingMethod method;
   private final ClientAddress clientAddress;
@@ -92,9 +100,14 @@ final class History {
   private final Map<Integer, EchoServer> servers = new HashMap<>();
   private final Map<String, Long> distances = new HashMap<>();
   private final Map<List<?>, ModelConnection> byPort = new HashMap<>();
-  private final Map<List<?>, List<?>> portUsers = new HashMap<>();
+  private final Map<List<?>, ClientEnd> portUsers = new HashMap<>();
+
+  /** The client whose segment a director is processing. */
+  private @Nullable ClientEnd sender;
+
   private int busyPorts;
   private boolean disturbed = true;
+  private long calmSince;
 
   History(long seed, List<HistoryHost> hosts, Set<Trait> allowed, boolean logs) {
     time = new EventQueue(seed, logs);
@@ -102,6 +115,7 @@ final class History {
     Arrays.stream(Trait.values())
         .filter(t -> time.chance(60) && allowed.contains(t))
         .forEach(traits::add);
+    usesNewPorts = seed % 8 == 4;
     hook = pick(Hook.XDP, Hook.TC);
     method =
         pick(
@@ -134,6 +148,11 @@ final class History {
 
   boolean has(Trait trait) {
     return traits.contains(trait);
+  }
+
+  /** Returns whether the events are long over, so that only a few connections can still hang. */
+  boolean isAfterEvents() {
+    return !disturbed && time.now() > calmSince + 5 * SECOND;
   }
 
   boolean hasSynProxy() {
@@ -171,14 +190,18 @@ final class History {
           time.after(time.random.nextLong(3 * SECOND), () -> sendDatagrams(client));
         }
       }
-      new HistoryEvents(this).play(() -> disturbed = false);
+      new HistoryEvents(this)
+          .play(() -> {
+            disturbed = false;
+            calmSince = time.now();
+          });
       time.runUntil(() -> (!disturbed && busyPorts == 0) || time.now() > TIME_LIMIT_NANOS);
       if (disturbed || busyPorts > 0) {
         throw new AssertionError("the history does not end");
       }
       long quietAt = time.now() + 5 * SECOND;
       time.runUntil(() -> time.now() > quietAt);
-      judge.judge(List.of(a, b));
+      judge.judge(a, b);
     } finally {
       a.powerOff();
       b.powerOff();
@@ -234,7 +257,8 @@ final class History {
             : pick(Ending.values());
     boolean last = !disturbed;
     int nextPort = traits.contains(Trait.REUSED_PORTS) && time.chance(80) ? port : port + 1;
-    int toPort = has(Trait.MANY_PORTS) ? pick(80, 443) : 80;
+    int toPort =
+        has(Trait.MANY_PORTS) ? pick(80, 443) + (usesNewPorts ? judge.connections() : 0) : 80;
     var connection =
         new ModelConnection(
             time,
@@ -310,11 +334,22 @@ final class History {
   }
 
   private void send(HistoryDirector to, Segment in) {
+    sender = in.to().equals(VIP) ? new ClientEnd(in.from(), in.port()) : null;
     boolean passed = to.receive(in.packet(), () -> describe(in), hook);
+    sender = null;
     boolean own = List.of(VIP, LOCAL_ADDRESS, to.host.address).contains(in.to());
     if (passed && own && to.isMaster() && !ModelTcp.has(in, Frame.RST)) {
+      ModelConnection c =
+          connection(portUsers.get(List.of(in.to(), in.toPort(), in.from(), in.port())), in.port());
+      if (c != null) {
+        c.serverResetAt = Math.min(c.serverResetAt, time.now());
+      }
       deliver(ModelTcp.resetFor(in), 0);
     }
+  }
+
+  private @Nullable ModelConnection connection(@Nullable ClientEnd client, int toPort) {
+    return client == null ? null : byPort.get(List.of(client.address(), client.port(), toPort));
   }
 
   private void toClient(Segment in) {
@@ -358,6 +393,13 @@ final class History {
       Segment s = Segment.of(ip);
       boolean noWindow = ports.getShort(TCP_WINDOW_OFFSET) == 0;
       int flags = s.flags() | (noWindow ? ModelTcp.NO_WINDOW : 0);
+      if (sender != null && s.flags() == Frame.SYN && method == ForwardingMethod.FULLNAT) {
+        onLocalPort(s, sender);
+      }
+      ModelConnection c = connection(sender, s.toPort());
+      if (c != null && c.establishedAt < time.now() && ModelTcp.has(s, Frame.ACK)) {
+        c.acknowledgedAt = Math.min(c.acknowledgedAt, time.now());
+      }
       deliver(s.next(s.sequence(), s.acknowledges(), flags, s.data()), server);
     } else if (ip[9] == IPIP) {
       route(from, payload, ip[19]);
@@ -370,17 +412,22 @@ final class History {
     }
   }
 
-  /** A history is too short for a director to use a local port twice, or to take one away. */
+  /** A history is too short for one director to use a local port twice. */
+  private void onLocalPort(Segment syn, ClientEnd client) {
+    ClientEnd before =
+        portUsers.put(List.of(syn.from(), syn.port(), syn.to(), syn.toPort()), client);
+    if (before != null && !before.equals(client)) {
+      judge.events.onPortConflict(before, client);
+      judge.events.onPortConflict(client, before);
+    }
+  }
+
+  /** A live entry of full NAT lacks a local port only if another connection has taken its slot. */
   void onCopy(SyncedConnection c) {
-    List<?> client = List.of(c.clientLow(), c.clientPort());
-    if (c.detail() instanceof SyncedConnection.LocalPort local) {
-      List<?> before = portUsers.put(List.of(c.server(), local.port()), client);
-      if (before != null && !before.equals(client)) {
-        judge.onPortConflict();
-      }
-    } else if (method == ForwardingMethod.FULLNAT
+    if (method == ForwardingMethod.FULLNAT
+        && !(c.detail() instanceof SyncedConnection.LocalPort)
         && (c.state() == ConnectionState.CLOSE_WAIT || c.state().isHandshake() || c.idle() < 0)) {
-      judge.onPortConflict();
+      judge.events.onPortConflict(endOf(c), endOf(c));
     }
   }
 
@@ -406,6 +453,12 @@ final class History {
     boolean hostile = traits.contains(Trait.LOST_RECORDS);
     int copies = cut ? 0 : !hostile ? 1 : time.chance(10) ? 0 : time.chance(10) ? 2 : 1;
     long sentAt = time.now();
+    SyncedConnection c =
+        Objects.requireNonNull(SyncRecord.of(ByteBuffer.wrap(payload)))
+            .connection(0, new SyncRecordServerCache());
+    if (c != null) {
+      judge.events.onRecordSent(endOf(c));
+    }
     for (int i = 0; i < copies; i++) {
       time.after(
           hostile && time.chance(20) ? time.upTo(500 * MILLI) : LAN_NANOS,
@@ -421,8 +474,8 @@ final class History {
     return traits.contains(Trait.SLOW_LINK) && time.chance(30) ? time.upTo(500 * MILLI) : LAN_NANOS;
   }
 
-  void onRecord(SyncedConnection c, long sentAt) {
-    judge.onRecord(CLIENT_NETWORK + (c.clientLow() & 0xff), c.clientPort(), sentAt);
+  static ClientEnd endOf(SyncedConnection c) {
+    return new ClientEnd(CLIENT_NETWORK + (c.clientLow() & 0xff), c.clientPort());
   }
 
   /** Leaves out the sequence numbers, because the planes add random offsets to some. */

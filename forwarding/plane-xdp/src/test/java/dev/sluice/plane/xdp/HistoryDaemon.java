@@ -42,9 +42,6 @@ final class HistoryDaemon implements SyncLinkEnvironment {
   ConnectionStoreReader.@Nullable Scan scan;
   @Nullable HistoryLink outbound;
 
-  /** The time of the peer's last scan whose changes have all arrived. */
-  long copiedUpTo = -1;
-
   /** After a split brain, the loser goes on sending, and the winner resets no connection. */
   boolean lostSplitBrain;
 
@@ -65,6 +62,7 @@ final class HistoryDaemon implements SyncLinkEnvironment {
   private boolean wasMaster = true;
   private boolean lossless;
   private long recordChannel;
+  private long scannedAt;
 
   HistoryDaemon(History history, HistoryDirector director) {
     this.history = history;
@@ -125,9 +123,14 @@ final class HistoryDaemon implements SyncLinkEnvironment {
 
   private void scan() {
     if (runs()) {
-      scan = reader.scan();
-      if (outbound != null) {
-        outbound.send();
+      reader.tick();
+      // An idle scanner scans only for a heartbeat.
+      if (!history.isAfterEvents() || !reader.isQuiet() || time.now() > scannedAt + SECOND / 2) {
+        scannedAt = time.now();
+        scan = reader.scan();
+        if (outbound != null) {
+          outbound.send();
+        }
       }
       time.after(
           SyncTiming.scanInterval(0, lossless && handovers == 0 && !history.has(History.Trait.UDP)),
@@ -172,18 +175,28 @@ final class HistoryDaemon implements SyncLinkEnvironment {
   }
 
   InsertResult insert(List<SyncedConnection> connections) {
-    connections.forEach(c -> time.note(() -> director + " gets the copy " + describe(c)));
-    connections.forEach(history::onCopy);
     InsertResult result = store().insert(connections);
     // The table is never full, but two ports can have the same slot.
-    if (result.portConflicts() + result.tableFull() > 0) {
-      time.note(() -> director + " has no local port for a copy");
-      history.judge.onPortConflict();
-    }
-    if (result.inserted() < connections.size()) {
-      history.judge.onRejectedCopy();
+    boolean rejects = result.portConflicts() + result.tableFull() > 0;
+    for (SyncedConnection c : connections) {
+      time.note(() -> director + " gets the copy " + describe(c));
+      history.onCopy(c);
+      if (rejects && !c.state().isTemplate() && director.entryFor(c).isEmpty()) {
+        history.judge.onRejectedCopy(
+            director, History.endOf(c), result.inserted() < connections.size());
+      } else if (isRejectedHandshake(c)) {
+        history.judge.onRejectedCopy(director, History.endOf(c), false);
+      }
     }
     return result;
+  }
+
+  /** No director reports that. Reading the table is slow, so only an excused case is looked for. */
+  private boolean isRejectedHandshake(SyncedConnection c) {
+    return c.state().isHandshake()
+        && c.detail() instanceof SyncedConnection.LocalPort
+        && history.judge.excuseConflict(director) != null
+        && director.entryFor(c).isEmpty();
   }
 
   void sendRecordsTo(HistoryDaemon peer, SyncMessage.SyncRecordRequest request) {
@@ -207,6 +220,7 @@ final class HistoryDaemon implements SyncLinkEnvironment {
 
   private void importRecords() {
     List<SyncedConnection> accepted = new ArrayList<>();
+    List<Long> sentAt = new ArrayList<>();
     for (Datagram datagram : socket) {
       ByteBuffer bytes = ByteBuffer.wrap(datagram.payload);
       SyncRecord record = Objects.requireNonNull(SyncRecord.of(bytes));
@@ -215,8 +229,7 @@ final class HistoryDaemon implements SyncLinkEnvironment {
       SyncedConnection c =
           SyncRecord.channelOf(bytes) == records.id() ? records.accept(record, now) : null;
       if (c != null) {
-        time.note(() -> director + " gets the record " + describe(c));
-        history.onRecord(c, datagram.sentAt);
+        sentAt.add(datagram.sentAt);
         accepted.add(c);
       }
     }
@@ -224,10 +237,17 @@ final class HistoryDaemon implements SyncLinkEnvironment {
     if (!accepted.isEmpty()) {
       var _ = store().insert(store().insertSyncRecords(accepted, () -> 0));
     }
+    for (int i = 0; i < accepted.size(); i++) {
+      SyncedConnection c = accepted.get(i);
+      time.note(() -> director + " gets the record " + describe(c));
+      if (!isRejectedHandshake(c)) {
+        history.judge.events.onRecord(History.endOf(c), sentAt.get(i), director.life());
+      }
+    }
   }
 
-  private static String describe(SyncedConnection c) {
-    return "198.51.100.%d:%d %s at %s, idle for %d0 ms, stamp %d%s"
+  private String describe(SyncedConnection c) {
+    return "198.51.100.%d:%d %s at %s, idle for %d0 ms, stamp %d%s; has %s"
         .formatted(
             c.clientLow() & 0xff,
             c.clientPort(),
@@ -235,7 +255,8 @@ final class HistoryDaemon implements SyncLinkEnvironment {
             c.server().real(),
             c.idle(),
             c.stamp(),
-            c.detail() instanceof SyncedConnection.LocalPort local ? ", from " + local.port() : "");
+            c.detail() instanceof SyncedConnection.LocalPort local ? ", from " + local.port() : "",
+            director.entryFor(c).map(e -> e.state() + " at " + e.real()).orElse("no entry"));
   }
 
   @Override

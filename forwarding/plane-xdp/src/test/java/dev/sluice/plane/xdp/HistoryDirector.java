@@ -2,8 +2,10 @@ package dev.sluice.plane.xdp;
 
 import static dev.sluice.plane.xdp.EventQueue.SECOND;
 
+import dev.sluice.lvs.DataPlane.Connection;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.connection.PlaneSyncSettings;
+import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.Layout;
@@ -12,6 +14,7 @@ import dev.sluice.plane.xdp.options.IpvsSysctls;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +26,9 @@ final class HistoryDirector {
   final HistoryHost host;
   @Nullable HistoryDaemon daemon;
 
+  /** The time of the peer's last scan whose changes have all reached this plane. */
+  long copiedUpTo;
+
   private final History history;
   private final EventQueue time;
   private final String name;
@@ -31,6 +37,7 @@ final class HistoryDirector {
   private double bootedBefore;
   private long recipientStartedAt;
   private boolean master;
+  private int boots;
 
   HistoryDirector(History history, HistoryHost host, String name) {
     this.history = history;
@@ -46,12 +53,19 @@ final class HistoryDirector {
   void boot(int drained) {
     time.note(() -> name + " boots");
     plane = host.boot(time.random);
+    boots++;
+    copiedUpTo = -1;
     // The ticks of the two directors' clocks do not coincide.
     bootedBefore = 1000 + time.random.nextDouble();
     plane.plane().setSysctls(IpvsSysctls.of(CLUSTER));
     drain(drained);
     HistoryHost.seedLocalPorts(plane, time.random);
     createDaemon();
+  }
+
+  /** Names the plane, which knows nothing after a reboot. */
+  String life() {
+    return name + boots;
   }
 
   void createDaemon() {
@@ -109,15 +123,18 @@ final class HistoryDirector {
 
   void configureRecords(List<PlaneSyncSettings.Recipient> recipients, long startedAt) {
     recipientStartedAt = startedAt;
+    history.judge.events.onRecipient(life(), recipients.isEmpty() ? "" : peer().life());
     host.enter();
     plane().configureSyncRecords(new PlaneSyncSettings(true, recipients, RecordRig.COOKIE_KEYS));
   }
 
-  /** Runs the sweep, and sends a probe record. */
+  /** Sends a probe record, and runs the sweep, which is slow and rarely needed after the events. */
   void tick() {
     host.enter();
-    plane().tick();
-    Objects.requireNonNull(plane).refreshNetwork();
+    if (!history.isAfterEvents() || time.now() / SECOND % 8 == 0) {
+      plane().tick();
+      Objects.requireNonNull(plane).writeFakeNextHops();
+    }
     Outcome _ = Rig.run(plane().maps().program("sluice_probe"), Frame.tcp().bytes());
     host.sent().forEach(frame -> history.route(this, frame));
   }
@@ -130,6 +147,14 @@ final class HistoryDirector {
       time.note(() -> name + " resizes its table");
       SharedMemory.putLong(config, Layout.Config.SETS_IN_USE, mask << Integer.SIZE | mask >> 1);
     }
+  }
+
+  /** Returns the plane's entry for the same client, port and service. */
+  Optional<Connection> entryFor(SyncedConnection c) {
+    return plane().connections(Integer.MAX_VALUE).stream()
+        .filter(e -> e.service().equals(c.server().service()) && e.clientPort() == c.clientPort())
+        .filter(e -> e.client().getHostAddress().equals(History.endOf(c).address()))
+        .findFirst();
   }
 
   /** Processes a packet, and returns whether the plane has passed it to the kernel. */

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 
 /** What happens to the directors of a {@link History}. Each event names what follows it. */
 final class HistoryEvents {
@@ -19,11 +20,13 @@ final class HistoryEvents {
 
   private final History history;
   private final EventQueue time;
+  private final HistoryPast past;
   private int drained;
 
   HistoryEvents(History history) {
     this.history = history;
     time = history.time;
+    past = history.judge.events;
   }
 
   void play(Runnable done) {
@@ -83,7 +86,7 @@ final class HistoryEvents {
           history.clientsUse = history.clientsUse == null ? remaining : null;
           time.note(
               () -> "the router uses " + Objects.requireNonNullElse(history.clientsUse, "both"));
-          history.judge.onMove(Math.min(both.getFirst().copiedUpTo, both.getLast().copiedUpTo));
+          both.forEach(daemon -> past.onMove(daemon.director));
           then.run();
         });
     time.after(moved + GRACE_NANOS, () -> both.forEach(daemon -> daemon.handover(false)));
@@ -94,8 +97,8 @@ final class HistoryEvents {
     time.after(
         150 * MILLI,
         () -> {
-          history.judge.onUnplannedMove(failed.peer().lastDaemon().copiedUpTo);
-          history.judge.onMove(failed.peer().lastDaemon().copiedUpTo);
+          past.onCutOff(failed);
+          past.onMove(failed.peer());
           history.clientsUse = failed.peer();
           reboot(
               failed,
@@ -110,11 +113,12 @@ final class HistoryEvents {
   private void split(HistoryDirector winner, Runnable then) {
     time.note(() -> "the link between the directors is cut");
     history.cut = true;
-    history.judge.onSplit();
+    past.onSplit();
+    interruptHandoverTo(winner);
     time.after(
         3_600 * MILLI,
         () -> {
-          history.judge.onUnplannedMove(winner.peer().lastDaemon().copiedUpTo);
+          past.onCutOff(winner);
           takeOver(
               winner.peer(),
               () -> time.after(time.random.nextLong(3 * SECOND), () -> heal(winner, then)));
@@ -132,9 +136,9 @@ final class HistoryEvents {
     winner.peer().setMaster(false);
     takeOver(winner, () -> {});
     time.when(
-        () -> won.copiedUpTo > healedAt + SECOND,
+        () -> winner.copiedUpTo > healedAt + SECOND,
         () -> {
-          history.judge.onHealed();
+          past.onHealed();
           won.wonSplitBrain = false;
           lost.lostSplitBrain = false;
           won.updateScope();
@@ -152,18 +156,34 @@ final class HistoryEvents {
     HistoryDaemon successor = from.peer().lastDaemon();
     long prepared = summaryDelay();
     long moved = prepared + summaryDelay();
+    long ended = GRACE_NANOS + summaryDelay();
+    long begunAt = time.now();
     old.handover(true);
     time.after(prepared, () -> successor.handover(true));
-    time.after(moved, () -> from.setMaster(false));
-    time.after(moved + MILLI, () -> takeOver(from.peer(), then));
-    time.after(moved + GRACE_NANOS, () -> old.handover(false));
-    time.after(moved + GRACE_NANOS + summaryDelay(), () -> successor.handover(false));
+    Runnable move =
+        () -> {
+          from.setMaster(false);
+          time.after(MILLI, () -> takeOver(from.peer(), then));
+          time.after(GRACE_NANOS, () -> old.handover(false));
+          time.after(ended, () -> successor.handover(false));
+        };
+    // The successor hears of the handover together with a round, whose scan may be a little older.
+    BooleanSupplier heard = () -> from.peer().copiedUpTo > begunAt - SUMMARY_NANOS;
+    time.after(
+        moved,
+        () -> {
+          if (heard.getAsBoolean()) {
+            move.run();
+          } else {
+            time.when(heard, move);
+          }
+        });
   }
 
   /** The router and the servers each follow the gratuitous ARP in their own time. */
   private void takeOver(HistoryDirector to, Runnable then) {
     to.setMaster(true);
-    history.judge.onMove(to.lastDaemon().copiedUpTo);
+    past.onMove(to);
     long clients = time.upTo(30 * MILLI);
     long servers = time.upTo(30 * MILLI);
     time.after(clients, () -> history.clientsUse = to);
@@ -176,7 +196,7 @@ final class HistoryEvents {
     time.after(
         time.chance(70) ? 150 * MILLI : 3_600 * MILLI,
         () -> {
-          history.judge.onUnplannedMove(failed.peer().lastDaemon().copiedUpTo);
+          past.onCutOff(failed);
           failed.setMaster(false);
           takeOver(failed.peer(), then);
         });
@@ -190,7 +210,7 @@ final class HistoryEvents {
   /** A backup that has just handed over may still have connections to report. */
   private void rebootBackup(HistoryDirector backup, Runnable then) {
     if (backup.lastDaemon().sendsConnections()) {
-      history.judge.onUnplannedMove(backup.peer().lastDaemon().copiedUpTo);
+      past.onCutOff(backup);
     }
     reboot(backup, then);
   }
@@ -216,7 +236,7 @@ final class HistoryEvents {
         () -> {
           time.note(() -> master + "'s daemon starts");
           if (takeover) {
-            history.judge.onRestart();
+            past.onRestart(master);
           }
           master.createDaemon();
           master.lastDaemon().start();
@@ -233,7 +253,7 @@ final class HistoryEvents {
   /** A former master sends its last connections only until the handover ends. */
   private void interruptHandoverTo(HistoryDirector director) {
     if (!director.peer().isMaster() && director.peer().lastDaemon().sendsConnections()) {
-      history.judge.onUnplannedMove(director.lastDaemon().copiedUpTo);
+      past.onCutOff(director.peer());
     }
   }
 
@@ -251,13 +271,13 @@ final class HistoryEvents {
     time.note(() -> drained == 0 ? "the drain ends" : "server " + drained + " is drained");
     List<HistoryDirector> order =
         time.chance(50) ? List.of(history.a, history.b) : List.of(history.b, history.a);
-    history.judge.onDrain(drained);
+    past.onDrain(drained);
     order.getFirst().drain(drained);
     time.after(
         history.linkDelay(),
         () -> {
           order.getLast().drain(drained);
-          history.judge.onUndrain(before);
+          past.onUndrain(before);
           then.run();
         });
   }

@@ -1,7 +1,12 @@
 package dev.sluice.plane.xdp;
 
 import static dev.sluice.plane.xdp.EventQueue.MILLI;
+import static dev.sluice.plane.xdp.HistoryPast.TRANSIT_NANOS;
 
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.lvs.DataPlane.Connection;
+import dev.sluice.plane.xdp.HistoryPast.ClientEnd;
+import dev.sluice.plane.xdp.HistoryPast.Move;
 import dev.sluice.plane.xdp.ModelConnection.Ending;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -9,18 +14,20 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides from what the clients of a {@link History} saw whether the directors have failed them.
  */
 final class HistoryJudge {
-  /** As in the pairwise test. */
-  private static final long TRANSIT_NANOS = 200 * MILLI;
-
   /** A flow is sent to the peer after half a second, with its next datagram. */
   private static final long YOUNG_NANOS = 2_000 * MILLI;
+
+  /** The excuses that count as findings, for a search of their cases. */
+  private static final String REFUSED = System.getProperty("sluice.histories.refuse", "");
 
   /** A failure that the manual documents as a limit. */
   enum Excuse {
@@ -34,7 +41,7 @@ final class HistoryJudge {
     PORT_AT_BOTH_MASTERS,
     /** After a move, a segment has met the open entry of its port's previous connection. */
     SEGMENT_BEFORE_ITS_RECORD,
-    /** The SYN went to a director that was then cut off, and its retransmission to the other. */
+    /** The SYN went to one director, and its retransmission to the other, which had no record. */
     HANDSHAKE_AT_BOTH_DIRECTORS,
     /** Connections from one client port to several ports of a service share their entry. */
     ENTRY_SHARED_BY_MANY_PORTS
@@ -42,29 +49,7 @@ final class HistoryJudge {
 
   final List<String> findings = new ArrayList<>();
   final Map<Excuse, Integer> excused = new TreeMap<>();
-
-  private record Move(long at, long copiedUpTo) {}
-
-  private record Arrival(long sentAt, long at) {}
-
-  private record Absence(long from, long to) {}
-
-  private record Drain(int server, long from, long to) {}
-
-  /** From the loss of the link until the directors are in sync again. */
-  private static final class Split {
-    long from;
-    long to = Long.MAX_VALUE;
-    boolean hadPortConflict;
-
-    boolean contains(long at) {
-      return at > from - TRANSIT_NANOS && at < to;
-    }
-
-    boolean hasHandshakeOf(ModelConnection c) {
-      return c.establishedAt > from - TRANSIT_NANOS && c.openedAt < to;
-    }
-  }
+  final HistoryPast events;
 
   /** A UDP flow as its server sees it. */
   private record Flow(int server, int port, long since, long last) {}
@@ -73,16 +58,11 @@ final class HistoryJudge {
   private final EventQueue time;
   private final boolean persistent;
   private final List<ModelConnection> connections = new ArrayList<>();
-  private final Map<List<?>, List<Arrival>> records = new HashMap<>();
-  private final List<Move> unplannedMoves = new ArrayList<>();
-  private final List<Absence> absences = new ArrayList<>();
-  private final List<Move> moves = new ArrayList<>();
-  private final List<Split> splits = new ArrayList<>();
-  private final List<Drain> drains = new ArrayList<>();
 
   HistoryJudge(EventQueue time, boolean persistent) {
     this.time = time;
     this.persistent = persistent;
+    events = new HistoryPast(time);
   }
 
   int connections() {
@@ -93,10 +73,16 @@ final class HistoryJudge {
     connections.add(connection);
   }
 
-  void onRecord(String client, int port, long sentAt) {
-    records
-        .computeIfAbsent(List.of(client, port), _ -> new ArrayList<>())
-        .add(new Arrival(sentAt, time.now()));
+  private void report(String finding, @Nullable Excuse excuse) {
+    if (excuse == null || REFUSED.contains(excuse.name())) {
+      findings.add(finding);
+    } else {
+      excused.merge(excuse, 1, Integer::sum);
+    }
+  }
+
+  private String now() {
+    return "%.4f s".formatted((double) time.now() / EventQueue.SECOND);
   }
 
   void onDatagram(String client, int server, int port) {
@@ -104,175 +90,189 @@ final class HistoryJudge {
     Flow before = flows.get(client);
     boolean same = before != null && before.server == server && before.port == port;
     flows.put(client, new Flow(server, port, same ? before.since : now, now));
-    if (before == null || same) {
-      return;
-    }
-    String finding =
-        "other flow: %s went to %d instead of %d at %.4f s"
-            .formatted(client, server, before.server, (double) now / EventQueue.SECOND);
-    if (wasDrained(before.server, before.last, now)) {
-      report(finding, true, Excuse.CLIENT_LEAVES_A_DRAINED_SERVER);
-    } else {
+    if (before != null && !same) {
       report(
-          finding,
-          moves.stream()
-                  .anyMatch(
-                      m -> m.at > before.since - TRANSIT_NANOS && m.at < before.since + YOUNG_NANOS)
-              || isInSplit(before.since)
-              || unplannedMoves.stream()
-                  .anyMatch(m -> m.at > before.since && m.copiedUpTo < before.since + YOUNG_NANOS),
-          Excuse.YOUNG_UDP_FLOW_IN_A_TAKEOVER);
+          "other flow: %s went to %d instead of %d at %s"
+              .formatted(client, server, before.server, now()),
+          excuseChange(before));
     }
   }
 
-  private boolean wasDrained(int server, long from, long to) {
-    return drains.stream().anyMatch(d -> d.server == server && d.from <= to && d.to >= from);
+  private @Nullable Excuse excuseChange(Flow flow) {
+    if (events.wasDrained(flow.server, flow.last, time.now())) {
+      return Excuse.CLIENT_LEAVES_A_DRAINED_SERVER;
+    }
+    long sentBy = flow.since + YOUNG_NANOS;
+    return events.moves.stream()
+                .anyMatch(m -> m.at() > flow.since - TRANSIT_NANOS && m.at() < sentBy)
+            || events.isInSplit(flow.since)
+            || events.cutOffs.stream().anyMatch(m -> m.at() > flow.since && m.copiedUpTo() < sentBy)
+        ? Excuse.YOUNG_UDP_FLOW_IN_A_TAKEOVER
+        : null;
   }
 
-  void onMove(long copiedUpTo) {
-    moves.add(new Move(time.now(), copiedUpTo));
-  }
-
-  void onUnplannedMove(long copiedUpTo) {
-    unplannedMoves.add(new Move(time.now(), copiedUpTo));
-  }
-
-  /** The daemon that has lost the VIP in the last unplanned move was dead until now. */
-  void onRestart() {
-    absences.add(new Absence(unplannedMoves.getLast().at, time.now()));
-  }
-
-  void onSplit() {
-    splits.add(new Split());
-    splits.getLast().from = time.now();
-  }
-
-  void onHealed() {
-    splits.getLast().to = time.now();
-  }
-
-  /** Notes that the directors have used one local port, or one slot, for two connections. */
-  void onPortConflict() {
-    if (!splits.isEmpty()) {
-      splits.getLast().hadPortConflict = true;
+  /**
+   * Judges a copy that has found no local port.
+   *
+   * @param reported whether the director says that a failover would break connections
+   */
+  void onRejectedCopy(HistoryDirector director, ClientEnd client, boolean reported) {
+    Excuse excuse =
+        hadPortConflictInSplit(client) ? Excuse.PORT_AT_BOTH_MASTERS : excuseConflict(director);
+    events.onPortConflict(client, client);
+    if (reported) {
+      report("no room: the copy of %s was rejected at %s".formatted(client, now()), excuse);
     }
   }
 
-  /** Judges a director's report that a failover would break connections. */
-  void onRejectedCopy() {
-    long now = time.now();
-    String finding =
-        "no room: a copy was rejected at %.4f s".formatted((double) now / EventQueue.SECOND);
-    if (!flows.isEmpty() && moves.stream().anyMatch(m -> now < m.at + YOUNG_NANOS)) {
-      report(finding, true, Excuse.YOUNG_UDP_FLOW_IN_A_TAKEOVER);
-    } else {
-      report(finding, !splits.isEmpty(), Excuse.PORT_AT_BOTH_MASTERS);
+  /** Returns why the directors may now have taken one slot for two connections, if they may. */
+  @Nullable Excuse excuseConflict(HistoryDirector director) {
+    if (events.splits.stream().anyMatch(split -> director.copiedUpTo < split.to())) {
+      return Excuse.PORT_AT_BOTH_MASTERS;
     }
+    return !flows.isEmpty()
+            && events.moves.stream().anyMatch(m -> time.now() < m.at() + YOUNG_NANOS)
+        ? Excuse.YOUNG_UDP_FLOW_IN_A_TAKEOVER
+        : null;
   }
 
-  private boolean isInSplit(long at) {
-    return splits.stream().anyMatch(split -> split.contains(at));
-  }
-
-  private boolean sharesPortInSplit(ModelConnection c) {
-    boolean reused = predecessors(c).findAny().isPresent();
-    return splits.stream()
-        .anyMatch(split -> split.hasHandshakeOf(c) && (reused || split.hadPortConflict));
-  }
-
-  private boolean isAnsweredTwice(ModelConnection c) {
-    return c.openers.size() > 1
-        && (splits.stream().anyMatch(split -> split.hasHandshakeOf(c))
-            || unplannedMoves.stream().anyMatch(m -> !hasRecord(c, m.at) && m.at > c.openedAt));
-  }
-
-  /** The new director knew neither of the previous connection's end, nor of the new connection. */
-  private boolean hasMetPredecessor(ModelConnection c) {
-    return !hasRecord(c, c.endedAt)
-        && moves.stream()
-            .filter(move -> move.at > c.openedAt - TRANSIT_NANOS && move.at < c.endedAt)
-            .anyMatch(move -> predecessors(c).anyMatch(o -> o.closedAt > move.copiedUpTo));
-  }
-
-  /** Returns whether a record of the connection has arrived by this time. */
-  private boolean hasRecord(ModelConnection c, long deadline) {
-    long sentBy = Math.min(c.establishedAt, c.endedAt);
-    return records.getOrDefault(List.of(c.client, c.port), List.of()).stream()
-        .anyMatch(r -> r.sentAt >= c.openedAt && r.sentAt <= sentBy && r.at <= deadline);
-  }
-
-  /** A late segment of an earlier connection to another port changes the entry. */
-  private boolean sharesEntry(ModelConnection c) {
-    return predecessors(c).anyMatch(o -> o.toPort != c.toPort && o.lastSentAt > c.acknowledgedAt);
-  }
-
-  private Stream<ModelConnection> predecessors(ModelConnection c) {
-    return connections.stream()
-        .filter(o -> o.client.equals(c.client) && o.port == c.port && o.openedAt < c.openedAt);
-  }
-
-  /** Returns whether the director that serves afterward may have missed the connection's end. */
-  private boolean hasEndedUnseen(ModelConnection c) {
-    return isInSplit(c.closedAt)
-        || unplannedMoves.stream()
-            .anyMatch(m ->
-                c.closedAt > m.copiedUpTo - TRANSIT_NANOS && c.closedAt < m.at + TRANSIT_NANOS);
-  }
-
-  /** A SYN on an established entry keeps its server, because it may be forged. */
-  private boolean inheritsStaleEntry(ModelConnection c) {
-    return predecessors(c).filter(o -> o.server == c.server).anyMatch(this::hasEndedUnseen);
-  }
-
-  void onDrain(int server) {
-    drains.add(new Drain(server, time.now(), Long.MAX_VALUE));
-  }
-
-  void onUndrain(int server) {
-    drains.replaceAll(
-        d -> d.server == server ? new Drain(server, d.from, Math.min(d.to, time.now())) : d);
-  }
-
-  void judge(List<HistoryDirector> directors) {
+  void judge(HistoryDirector a, HistoryDirector b) {
     for (ModelConnection c : connections) {
       if (c.failure != null) {
-        String finding = "failed: " + c + ", " + c.failure;
-        if (isUnprotected(c)) {
-          report(finding, true, Excuse.LOST_RECORD_BEFORE_A_CRASH);
-        } else if (isAnsweredTwice(c)) {
-          report(finding, true, Excuse.HANDSHAKE_AT_BOTH_DIRECTORS);
-        } else if (hasMetPredecessor(c)) {
-          report(finding, true, Excuse.SEGMENT_BEFORE_ITS_RECORD);
-        } else {
-          report(finding, sharesPortInSplit(c), Excuse.PORT_AT_BOTH_MASTERS);
-        }
+        report("failed: " + c + ", " + c.failure, excuseFailure(c));
       }
     }
     if (persistent) {
       judgePersistence();
     }
-    directors.forEach(this::judgeTable);
-  }
-
-  private void report(String finding, boolean isExcused, Excuse excuse) {
-    if (isExcused) {
-      excused.merge(excuse, 1, Integer::sum);
-    } else {
-      findings.add(finding);
+    List<Connection> atA = a.plane().connections(Integer.MAX_VALUE);
+    List<Connection> atB = b.plane().connections(Integer.MAX_VALUE);
+    judgeConnections(a, atA);
+    judgeConnections(b, atB);
+    if (!templates(atA).equals(templates(atB))) {
+      report("templates: %s at a, but %s at b".formatted(templates(atA), templates(atB)), null);
     }
   }
 
-  /** A segment can wait for a late record only if it finds no entry of an earlier connection. */
-  private boolean isUnprotected(ModelConnection c) {
-    return isUnprotected(c, predecessors(c).findAny().isPresent() ? c.endedAt : Long.MAX_VALUE);
+  private @Nullable Excuse excuseFailure(ModelConnection c) {
+    if (events.cutOffs.stream().anyMatch(m -> isUnprotected(c, m) && c.endedAt > m.at())) {
+      return Excuse.LOST_RECORD_BEFORE_A_CRASH;
+    } else if (isAnsweredTwice(c)) {
+      return Excuse.HANDSHAKE_AT_BOTH_DIRECTORS;
+    } else if (events.moves.stream().anyMatch(move -> hasMetPredecessor(c, move))) {
+      return Excuse.SEGMENT_BEFORE_ITS_RECORD;
+    } else if (c.establishedAt == Long.MAX_VALUE && isBlocked(c)) {
+      return Excuse.ENTRY_SHARED_BY_MANY_PORTS;
+    }
+    if (sharesPortInSplit(c)) {
+      return Excuse.PORT_AT_BOTH_MASTERS;
+    }
+    return events.cutOffs.stream().anyMatch(cutOff -> sharesPortAfterCrash(c, cutOff))
+        ? Excuse.LOST_RECORD_BEFORE_A_CRASH
+        : null;
   }
 
-  private boolean isUnprotected(ModelConnection c, long deadline) {
-    return !hasRecord(c, deadline)
-        && unplannedMoves.stream()
-            .anyMatch(move ->
-                c.openedAt < move.at + TRANSIT_NANOS
-                    && c.acknowledgedAt > move.copiedUpTo - TRANSIT_NANOS);
+  /** Returns the earlier connections from the same port, from the last one backward. */
+  private Stream<ModelConnection> predecessors(ModelConnection c) {
+    return connections.reversed().stream()
+        .filter(o -> o.clientEnd().equals(c.clientEnd()) && o.openedAt < c.openedAt);
+  }
+
+  /** Returns the predecessors whose entry the director that serves may still have as open. */
+  private Stream<ModelConnection> stalePredecessors(ModelConnection c) {
+    return predecessors(c).takeWhile(o -> o.failure != null || hasEndedUnseen(o));
+  }
+
+  private boolean hasEndedUnseen(ModelConnection c) {
+    return events.isInSplit(c.closedAt)
+        || events.cutOffs.stream()
+            .anyMatch(m -> m.lacksCopyOf(c.closedAt) && c.closedAt < m.at() + TRANSIT_NANOS);
+  }
+
+  /**
+   * Returns whether the other director got the connection's handshake, and was cut off before it
+   * could tell of it. A segment waits for a late record only if it finds no entry. And a record
+   * does not replace an established entry that its sender has never had.
+   */
+  private boolean isUnprotected(ModelConnection c, Move cutOff) {
+    Set<String> self = Set.of(cutOff.plane());
+    long needed =
+        predecessors(c).findAny().isEmpty()
+            ? Math.min(c.endedAt, c.serverResetAt)
+            : c.firstSegments.getOrDefault(cutOff.plane(), c.endedAt);
+    return !(c.openers.keySet().equals(self)
+            && c.firstSegments.keySet().equals(self)
+            && !spansMove(c))
+        && lacksCopy(c, cutOff)
+        && (events.missesRecord(c, cutOff.plane(), needed)
+            || stalePredecessors(c)
+                .anyMatch(o -> o.failure != null && o.openers.containsKey(cutOff.plane())));
+  }
+
+  private boolean spansMove(ModelConnection c) {
+    return events.moves.stream()
+        .anyMatch(m -> m.at() > c.openedAt - TRANSIT_NANOS && m.at() < c.establishedAt);
+  }
+
+  private static boolean lacksCopy(ModelConnection c, Move move) {
+    return c.openedAt < move.at() + TRANSIT_NANOS && move.lacksCopyOf(c.acknowledgedAt);
+  }
+
+  private boolean isAnsweredTwice(ModelConnection c) {
+    return c.openers.size() > 1
+        && (events.splitsWithHandshakeOf(c).findAny().isPresent()
+            || Stream.concat(events.cutOffs.stream(), events.moves.stream())
+                .filter(m -> m.at() > c.openedAt && m.at() < Math.min(c.establishedAt, c.endedAt))
+                .anyMatch(m -> events.missesRecord(c, m.plane(), m.at())));
+  }
+
+  /** The new director knew neither of the previous connection's end, nor of the new connection. */
+  private boolean hasMetPredecessor(ModelConnection c, Move move) {
+    Long metAt = c.firstSegments.get(move.plane());
+    return metAt != null
+        && move.at() < c.endedAt
+        && lacksCopy(c, move)
+        && events.missesRecord(c, move.plane(), metAt)
+        && predecessors(c).limit(1).anyMatch(o -> o.closedAt > move.copiedUpTo());
+  }
+
+  /** The end of a connection to another port of the service was not reported. */
+  private boolean isBlocked(ModelConnection c) {
+    return stalePredecessors(c).anyMatch(o -> o.toPort != c.toPort && hasEndedUnseen(o));
+  }
+
+  private boolean hadPortConflictInSplit(ClientEnd client) {
+    return !events.splits.isEmpty() && !events.rivalsOf(client).isEmpty();
+  }
+
+  /** The new master has given the local port of an unknown connection to another one. */
+  private boolean sharesPortAfterCrash(ModelConnection c, Move cutOff) {
+    List<ClientEnd> rivals = events.rivalsOf(c.clientEnd());
+    return !rivals.isEmpty()
+        && connections.stream()
+            .filter(o -> o.equals(c) || rivals.contains(o.clientEnd()))
+            .anyMatch(
+                o -> lacksCopy(o, cutOff) && events.missesRecord(o, cutOff.plane(), cutOff.at()));
+  }
+
+  private boolean sharesPortInSplit(ModelConnection c) {
+    return hadPortConflictInSplit(c.clientEnd())
+        || events.splitsWithHandshakeOf(c).findAny().isPresent()
+            && predecessors(c).findAny().isPresent();
+  }
+
+  private boolean sharesEntry(ModelConnection c) {
+    return sharesEntry(c, c.acknowledgedAt);
+  }
+
+  /** A late segment of an earlier connection to another port changes the entry. */
+  private boolean sharesEntry(ModelConnection c, long since) {
+    return predecessors(c).anyMatch(o -> o.toPort != c.toPort && o.lastSentAt > since);
+  }
+
+  /** A SYN on an open entry keeps its server, because it may be forged. */
+  private boolean inheritsStaleEntry(ModelConnection c) {
+    return stalePredecessors(c).anyMatch(o -> o.server == c.server || o.server == 0);
   }
 
   private void judgePersistence() {
@@ -285,7 +285,9 @@ final class HistoryJudge {
             .toList()) {
       ModelConnection before = previous.put(c.client, c);
       if (before != null && before.server != c.server) {
-        judgeChange(firstAtServer.get(c.client), before, c);
+        report(
+            "other server: %s went to %d instead of %d".formatted(c, c.server, before.server),
+            excuseChange(firstAtServer.get(c.client), before, c));
       }
       if (before == null || before.server != c.server) {
         firstAtServer.computeIfAbsent(c.client, _ -> new ArrayList<>()).add(c);
@@ -298,74 +300,90 @@ final class HistoryJudge {
    *
    * @param firsts the client's first connection, and the first after each earlier change
    */
-  private void judgeChange(
+  private @Nullable Excuse excuseChange(
       List<ModelConnection> firsts, ModelConnection before, ModelConnection c) {
     ModelConnection first = firsts.getLast();
-    String finding =
-        "other server: %s went to %d instead of %d".formatted(c, c.server, before.server);
+    ModelConnection earliest = c.openedAt < first.openedAt ? c : first;
     long since = Math.min(before.openedAt, c.openedAt);
     long until = Math.max(before.answeredAt, c.answeredAt);
     // Either server: handshakes that overtake each other make a move look like one in reverse.
-    if (wasDrained(before.server, since, until) || wasDrained(c.server, since, until)) {
-      report(finding, true, Excuse.CLIENT_LEAVES_A_DRAINED_SERVER);
-    } else if (splits.stream()
-            .filter(split -> split.hasHandshakeOf(first) || split.hasHandshakeOf(c))
-            .anyMatch(split -> firsts.stream().anyMatch(split::hasHandshakeOf))
-        || moves.stream().anyMatch(move -> cameDuring(move, first, c.establishedAt))) {
-      report(finding, true, Excuse.NEW_CLIENT_AT_BOTH_DIRECTORS);
+    if (events.wasDrained(before.server, since, until)
+        || events.wasDrained(c.server, since, until)) {
+      return Excuse.CLIENT_LEAVES_A_DRAINED_SERVER;
+    } else if (Stream.of(first, c)
+            .flatMap(events::splitsWithHandshakeOf)
+            .anyMatch(
+                s -> firsts.stream().flatMap(events::splitsWithHandshakeOf).anyMatch(s::equals))
+        || events.moves.stream().anyMatch(move -> cameDuring(move, earliest, c.establishedAt))) {
+      return Excuse.NEW_CLIENT_AT_BOTH_DIRECTORS;
     } else if (inheritsStaleEntry(c) || inheritsStaleEntry(before)) {
-      report(finding, true, Excuse.ENTRY_OF_A_CUT_OFF_DIRECTOR);
-    } else {
-      report(finding, isUnprotected(first, c.establishedAt), Excuse.LOST_RECORD_BEFORE_A_CRASH);
+      return Excuse.ENTRY_OF_A_CUT_OFF_DIRECTOR;
     }
+    boolean wasMoved = firsts.size() > 1;
+    if (wasMoved && (sharesEntry(c, c.openedAt) || sharesEntry(before, before.openedAt))) {
+      return Excuse.ENTRY_SHARED_BY_MANY_PORTS;
+    }
+    // A record makes a client's first template, but replaces none.
+    return events.cutOffs.stream()
+            .filter(m -> (lacksCopy(first, m) || lacksCopy(c, m)) && m.at() < c.answeredAt)
+            .anyMatch(m -> wasMoved || events.missesRecord(first, m.plane(), c.openedAt))
+        ? Excuse.LOST_RECORD_BEFORE_A_CRASH
+        : null;
   }
 
   /** A slow link prolongs a move for a connection whose record is lost. */
   private boolean cameDuring(Move move, ModelConnection c, long deadline) {
-    return Math.abs(move.at - c.openedAt) < TRANSIT_NANOS
-        || (c.openedAt > move.copiedUpTo && c.openedAt < move.at && !hasRecord(c, deadline));
+    return Math.abs(move.at() - c.openedAt) < TRANSIT_NANOS
+        || (c.openedAt > move.copiedUpTo()
+            && c.openedAt < move.at()
+            && events.missesRecord(c, move.plane(), deadline));
+  }
+
+  private static int serverOf(Connection entry) {
+    return entry.real().address().getAddress()[3];
+  }
+
+  private static Map<String, Integer> templates(List<Connection> entries) {
+    Map<String, Integer> servers = new TreeMap<>();
+    entries.stream()
+        .filter(entry -> entry.clientPort() == 0)
+        .forEach(entry -> servers.put(entry.client().getHostAddress(), serverOf(entry)));
+    return servers;
   }
 
   /** Once all is quiet, exactly the open connections are established, each at its server. */
-  private void judgeTable(HistoryDirector director) {
-    Map<List<?>, Integer> established = new HashMap<>();
-    for (var entry : director.plane().connections(10_000)) {
-      if (entry.state().equals("ESTABLISHED")) {
-        established.put(
-            List.of(entry.client().getHostAddress(), entry.clientPort()),
-            (int) entry.real().address().getAddress()[3]);
-      }
-    }
-    Map<List<?>, ModelConnection> lastByPort = new LinkedHashMap<>();
-    connections.forEach(c -> lastByPort.put(List.of(c.client, c.port), c));
-    lastByPort.forEach((key, c) -> {
-      int server = established.getOrDefault(key, 0);
-      if (c.failure != null) {
-        return;
-      }
-      if (c.ending == Ending.STAYS_OPEN && server != c.server) {
+  private void judgeConnections(HistoryDirector director, List<Connection> entries) {
+    Map<ClientEnd, Connection> byClient = new HashMap<>();
+    entries.stream()
+        .filter(e -> e.service().protocol() == Protocol.TCP)
+        .forEach(e -> byClient.put(new ClientEnd(e.client().getHostAddress(), e.clientPort()), e));
+    Map<ClientEnd, ModelConnection> lastByPort = new LinkedHashMap<>();
+    connections.forEach(c -> lastByPort.put(c.clientEnd(), c));
+    lastByPort.forEach((client, c) -> {
+      Connection entry = byClient.get(client);
+      boolean established = entry != null && entry.state().equals("ESTABLISHED");
+      boolean atServer = entry != null && serverOf(entry) == c.server;
+      if (c.failure == null && c.ending == Ending.STAYS_OPEN && !(established && atServer)) {
         report(
             "unknown: %s is open, but not at %s".formatted(c, director),
-            sharesEntry(c),
-            Excuse.ENTRY_SHARED_BY_MANY_PORTS);
-      } else if (c.ending != Ending.STAYS_OPEN && server != 0) {
-        judgeStale(c, director);
+            (atServer || entry == null) && sharesEntry(c)
+                ? Excuse.ENTRY_SHARED_BY_MANY_PORTS
+                : null);
+      } else if (c.failure == null && c.ending != Ending.STAYS_OPEN && established) {
+        report(
+            "stale: %s has ended, but not at %s".formatted(c, director), excuseStale(c, director));
       }
     });
   }
 
-  private void judgeStale(ModelConnection c, HistoryDirector director) {
-    String finding = "stale: %s has ended, but not at %s".formatted(c, director);
-    if (isUnprotected(c)) {
-      report(finding, true, Excuse.LOST_RECORD_BEFORE_A_CRASH);
-    } else if (sharesEntry(c)) {
-      report(finding, true, Excuse.ENTRY_SHARED_BY_MANY_PORTS);
-    } else {
-      report(
-          finding,
-          hasEndedUnseen(c)
-              || absences.stream().anyMatch(a -> a.from < c.closedAt && c.closedAt < a.to),
-          Excuse.ENTRY_OF_A_CUT_OFF_DIRECTOR);
+  private @Nullable Excuse excuseStale(ModelConnection c, HistoryDirector director) {
+    if (hasEndedUnseen(c) || events.wasAbsent(director.life(), c.closedAt)) {
+      return Excuse.ENTRY_OF_A_CUT_OFF_DIRECTOR;
+    } else if (events.cutOffs.stream()
+        .anyMatch(m ->
+            isUnprotected(c, m) || (lacksCopy(c, m) && events.missesLastRecord(c, m.plane())))) {
+      return Excuse.LOST_RECORD_BEFORE_A_CRASH;
     }
+    return sharesEntry(c) ? Excuse.ENTRY_SHARED_BY_MANY_PORTS : null;
   }
 }

@@ -143,7 +143,7 @@ final class HistoryLink {
   private void onResponse(SyncMessage message) throws IOException {
     heardAt = time.now();
     if (message instanceof SyncMessage.RoundEnd) {
-      to.copiedUpTo = roundScannedAt;
+      to.director.copiedUpTo = roundScannedAt;
       SyncMessage request = to.records.onRoundEnd(receiver.incarnationId(), true, to.nanos());
       if (request != null) {
         toSender.write(request);

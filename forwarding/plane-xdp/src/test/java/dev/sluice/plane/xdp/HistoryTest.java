@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.lab.Lab;
 import dev.sluice.linux.NetworkNamespace;
+import dev.sluice.linux.process.ThreadScheduling;
 import dev.sluice.plane.xdp.History.Trait;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -28,8 +29,10 @@ import org.junit.jupiter.api.Test;
 @Tag("rest")
 class HistoryTest {
   private static final int MAX_LOGS = 200;
+  private static final int PROGRESS_SEEDS = 2_000;
   private static final String RARE_SEEDS =
-      "1929,3782,6881,11597,11991,13106,14027,15791,16768,18466,21021,21258,26459,34173,36042,46929";
+      "1929,3782,6881,11597,11991,13106,14027,15791,16768,18466,21021,21258,26459,34173,36042,46929,"
+          + "205159,215027,317418,508339,511368,603025,606713,710116,801347,807783";
 
   private static void writeLog(long seed, History history) {
     try {
@@ -48,6 +51,8 @@ class HistoryTest {
           NetworkNamespace.in(
               Path.of("/proc/self/ns/net"),
               () -> {
+                // Records are numbered for each CPU, which decides when a loss is noticed.
+                ThreadScheduling.affinity(List.of(ThreadScheduling.affinity().getLast()));
                 try (var a = new HistoryHost(lab, 1);
                     var b = new HistoryHost(lab, 2)) {
                   test.accept(List.of(a, b));
@@ -106,6 +111,7 @@ class HistoryTest {
     Map<HistoryJudge.Excuse, Integer> excused = new TreeMap<>();
     withHosts(hosts -> {
       long connections = 0;
+      int played = 0;
       for (long seed : seeds) {
         History history = play(seed, hosts, traits, false);
         if (logs || (!history.judge.findings.isEmpty() && findings.size() < MAX_LOGS)) {
@@ -117,6 +123,10 @@ class HistoryTest {
         }
         history.judge.excused.forEach((excuse, n) -> excused.merge(excuse, n, Integer::sum));
         connections += history.judge.connections();
+        if (++played % PROGRESS_SEEDS == 0) {
+          System.out.printf(
+              "%tT %d seeds, %d findings%n", System.currentTimeMillis(), played, findings.size());
+        }
       }
       System.out.printf(
           "%d connections, %d findings, excused: %s%n", connections, findings.size(), excused);

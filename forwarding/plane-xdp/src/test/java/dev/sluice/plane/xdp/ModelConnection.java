@@ -3,8 +3,8 @@ package dev.sluice.plane.xdp;
 import static dev.sluice.plane.xdp.EventQueue.SECOND;
 
 import dev.sluice.plane.xdp.ModelTcp.State;
-import java.util.HashSet;
-import java.util.Set;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -37,14 +37,19 @@ final class ModelConnection {
   /** When the client's FIN or its reset reached a director. */
   long closedAt = Long.MAX_VALUE;
 
-  /** When a director got the first segment after the SYNs. */
+  /** When a director forwarded the first segment after the SYNs. */
   long acknowledgedAt = Long.MAX_VALUE;
+
+  /** When a director's kernel got a segment of the server, and so reset it. */
+  long serverResetAt = Long.MAX_VALUE;
 
   /** The time of the last segment that names the client's port. */
   long lastSentAt;
 
-  /** The directors that got a SYN. */
-  final Set<HistoryDirector> openers = new HashSet<>();
+  /** When each plane got its first SYN, and its first other segment. */
+  final Map<String, Long> openers = new HashMap<>();
+
+  final Map<String, Long> firstSegments = new HashMap<>();
 
   @Nullable String failure;
 
@@ -73,13 +78,17 @@ final class ModelConnection {
   void onArrival(HistoryDirector director, Segment segment) {
     lastSentAt = time.now();
     if (segment.flags() == Frame.SYN) {
-      openers.add(director);
+      openers.putIfAbsent(director.life(), time.now());
     } else if (ModelTcp.has(segment, Frame.ACK)) {
-      acknowledgedAt = Math.min(acknowledgedAt, time.now());
+      firstSegments.putIfAbsent(director.life(), time.now());
       if (ModelTcp.has(segment, Frame.FIN | Frame.RST)) {
         closedAt = Math.min(closedAt, time.now());
       }
     }
+  }
+
+  HistoryPast.ClientEnd clientEnd() {
+    return new HistoryPast.ClientEnd(client, port);
   }
 
   boolean hasEnded() {
