@@ -261,9 +261,7 @@ static __always_inline int tc_fnat_reply(struct __sk_buff *skb, __u32 family)
 	if (verdict != VERDICT_CONTINUE)
 		return tc_finish(skb, verdict, 0);
 	lport = fnat_find_reply_lport(&pkt);
-	if (lport && pkt.event == EV_SYN)
-		synproxy_detect_missed_close(skb, lport);
-	if (synproxy_is_server_response(lport, pkt.event)) {
+	if (lport && lport->proxied && synproxy_is_server_response(skb, lport, pkt.event)) {
 		bpf_tail_call(skb, &families_tc, PROGRAM_SYNPROXY_SYNACK + (family == FAMILY_IPV6));
 		return TC_ACT_SHOT;
 	}

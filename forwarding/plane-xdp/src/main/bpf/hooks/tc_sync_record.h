@@ -119,8 +119,8 @@ static __always_inline void record_fill_lport(struct record *to, struct conn_ref
 }
 
 /*
- * Fills in the record from the entry of the connection in sync_pending_scratch(). Returns 0 if no record should be
- * sent, because the entry is gone, or because the segment is a SYN for an entry that is not half open.
+ * Fills in the record from the entry of the connection in sync_pending_scratch(). Returns 0 if the entry is
+ * gone. A SYN on an established entry is reported as a handshake, because that entry may be stale.
  */
 __noinline int record_fill_pending(struct record *to)
 {
@@ -144,9 +144,11 @@ __noinline int record_fill_pending(struct record *to)
 		return 0;
 	meta = READ_ONCE(ref.conn->meta);
 	real = TABLE_AT(reals, meta);
-	if (!real || !(state->pending.server_accepted || state_is_half_open(conn_state(meta))))
+	if (!real)
 		return 0;
-	to->state = state->pending.server_accepted ? ST_SYNACK : conn_state(meta);
+	to->state = state_is_half_open(conn_state(meta)) ? conn_state(meta) : ST_SYN_RECV;
+	if (state->pending.server_accepted)
+		to->state = ST_SYNACK;
 	to->conn_stamp = conn_stamp(ref.conn);
 	to->family = flow.family;
 	if (flow.family == FAMILY_IPV6)

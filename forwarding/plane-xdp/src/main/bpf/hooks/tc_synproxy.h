@@ -158,7 +158,7 @@ static __always_inline struct local_port *tc_synproxy_find_lport(struct __sk_buf
 	if (nat_handle_reply(&pkt) == VERDICT_CONTINUE)
 		synproxy_nat_save_reply_lport(pkt.real_idx, pkt.source_port);
 	lport = fnat_find_reply_lport(&pkt);
-	return synproxy_is_server_response(lport, pkt.event) &&
+	return synproxy_is_server_response(skb, lport, pkt.event) &&
 			       (pkt.is_syn_ack || pkt.event != EV_SYN)
 		       ? lport
 		       : NULL;

@@ -296,9 +296,7 @@ static __always_inline int xdp_fnat_reply(struct xdp_md *ctx, __u32 family)
 	if (verdict != VERDICT_CONTINUE)
 		return xdp_finish(ctx, verdict, 0);
 	lport = fnat_find_reply_lport(&pkt);
-	if (lport && pkt.event == EV_SYN)
-		synproxy_detect_missed_close(ctx, lport);
-	if (synproxy_is_server_response(lport, pkt.event))
+	if (lport && lport->proxied && synproxy_is_server_response(ctx, lport, pkt.event))
 		return xdp_pass_to_tc(ctx, 0, 0, RESOLVE_SYNPROXY_SYNACK, 0);
 	verdict = lport ? fnat_find_reply_conn(&pkt, lport) : fnat_unknown_lport_verdict(&pkt);
 	if (verdict != VERDICT_CONTINUE) {

@@ -98,7 +98,7 @@ struct sync_state {
 	__u16 slot_rank;
 	/* Bit i is set if recipient[i] is reached without a router. */
 	__u32 on_link;
-	/* When the daemon last entered a handshake that a peer had reported, in jiffies. */
+	/* When the daemon last entered a peer's handshake, or a connection that had just opened, in jiffies. */
 	__u32 peer_handshake_at;
 	/* When the daemon last ended connections itself, at the deadline of a drain, in jiffies. */
 	__u32 ended_at;

@@ -158,7 +158,7 @@ static __always_inline bool lport_matches_request(struct fnat_request *fnat,
  * Handles a SYN with a new sequence number on a connection that the SYN proxy has opened.
  *
  * The SYN may be a stray one, or the client may have reconnected after a close that this director has not seen. Only
- * the server's response shows which (synproxy_detect_missed_close()). The SYN may overwrite `first_seq`, so the
+ * the server's response shows which (synproxy_is_server_response()). The SYN may overwrite `first_seq`, so the
  * original number is saved for that comparison.
  */
 static __always_inline void synproxy_on_other_syn(struct local_port *lport,

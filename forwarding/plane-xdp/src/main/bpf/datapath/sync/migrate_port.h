@@ -236,19 +236,21 @@ __noinline int migrate_delete_conn(struct flow *flow)
 }
 
 /*
- * Returns whether the port's sequence offsets show that the copy is of another connection. A client that reconnects from
- * the same port keeps its local port, but gets new offsets. Before the server's SYN-ACK they are not final.
+ * Returns whether the port's record shows that the copy is of another connection, although the number is the same. It
+ * may lead to another port of the server. And a client that reconnects from the same port keeps its local port, but gets
+ * new offsets. Before the server's SYN-ACK they are not final.
  */
-static __always_inline bool migrate_has_other_offsets(struct flow *flow,
-						      struct migrated_port *port_copy)
+static __always_inline bool migrate_has_other_record(struct flow *flow,
+						     struct migrated_port *port_copy)
 {
 	struct local_port *lport =
 		TABLE_AT(local_ports,
 			 lport_slot(port_copy->conn.real_idx, port_copy->addr_idx,
 				    port_copy->server_port, port_copy->protocol, port_copy->port));
 
-	return lport && READ_ONCE(lport->key) == flow->key && !lport->unconfirmed &&
-	       !(port_copy->delivery_bits & DELIVERY_BIT_UNCONFIRMED) &&
+	if (!lport || READ_ONCE(lport->key) != flow->key || lport->server_port != port_copy->server_port)
+		return port_copy->protocol == IPPROTO_TCP;
+	return !lport->unconfirmed && !(port_copy->delivery_bits & DELIVERY_BIT_UNCONFIRMED) &&
 	       (lport->seq_delta != port_copy->seq_delta ||
 		lport->reply_seq_delta != port_copy->reply_seq_delta);
 }
@@ -267,7 +269,7 @@ __noinline int migrate_match_lport(struct flow *flow, struct migrated_port *port
 	if (conn_lport.port != port_copy->port ||
 	    (conn_lport.addr_flags & (MAX_LOCAL_ADDRS - 1)) != port_copy->addr_idx)
 		return PORT_OTHER;
-	return migrate_has_other_offsets(flow, port_copy) ? PORT_OTHER : PORT_SAME;
+	return migrate_has_other_record(flow, port_copy) ? PORT_OTHER : PORT_SAME;
 }
 
 /*

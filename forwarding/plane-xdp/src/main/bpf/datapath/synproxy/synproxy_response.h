@@ -31,45 +31,40 @@ static __always_inline bool synproxy_accepts_other_syn(struct local_port *lport,
 }
 
 /*
- * Detects that a connection behind the SYN proxy has ended without this director seeing the FIN or reset, as in a
- * takeover. The SYN proxy (synproxy.h) completes the client's handshake itself, and then connects to the server. Always
- * returns 0.
+ * Returns whether the server's packet, the one in parsed_headers_scratch(), responds to the SYN proxy's SYN and is not a
+ * refusal: a SYN-ACK, or an ACK or FIN of an earlier connection while the proxy is still waiting. Such a packet goes to
+ * PROGRAM_SYNPROXY_SYNACK. The SYN-ACK may be a retransmission, even after the client's FIN.
  *
- * Until one side has closed, the SYN proxy treats every SYN-ACK from the server as a retransmission. If the SYN-ACK in
- * parsed_headers_scratch() accepts a SYN other than the original one, the client has reconnected, and that SYN is
- * recorded as the client's reset.
+ * If a SYN-ACK accepts another SYN, the client has reconnected. This director may have missed the old connection's end,
+ * as in a takeover, and then records that SYN as the client's reset.
  */
-__noinline int synproxy_detect_missed_close(CTX_TYPE *ctx, struct local_port *lport)
+__noinline int synproxy_is_server_response(CTX_TYPE *ctx, struct local_port *lport, __u32 event)
 {
-	struct synproxy_port *proxy =
-		lport && !lport_either_closed(lport) ? synproxy_port_of(lport) : NULL;
+	struct synproxy_port *proxy = lport ? synproxy_port_of(lport) : NULL;
 	struct parsed_headers *hdrs = parsed_headers_scratch();
 	struct tcphdr *tcp;
 
-	if (!hdrs || synproxy_get_state(proxy) != SYNPROXY_OPEN ||
-	    server_cookie_is_stale_synack(ctx, lport))
+	if (!proxy || !hdrs || (event != EV_SYN && event != EV_ACK && event != EV_FIN))
 		return 0;
+	if (synproxy_get_state(proxy) != SYNPROXY_OPEN)
+		return !lport_either_closed(lport);
+	if (event != EV_SYN || lport_server_closed(lport))
+		return 0;
+	if (server_cookie_is_stale_synack(ctx, lport))
+		return 1;
 	tcp = tcp_header_at(ctx, hdrs->l4);
+	if (!tcp || !tcp->ack)
+		return !lport_either_closed(lport);
+	/* A connection that has reopened the port begins above the stream that the client has closed. */
+	if (!synproxy_accepts_other_syn(lport, proxy, tcp))
+		return !lport_either_closed(lport) || lport->close_info + 1 - bpf_ntohl(tcp->ack_seq) <= 0xffff;
 	/*
 	 * The old stream's end is set just below the new SYN, so that no acknowledgment of the new connection matches
 	 * it.
 	 */
-	if (tcp && tcp->ack && synproxy_accepts_other_syn(lport, proxy, tcp))
+	if (!lport_either_closed(lport))
 		lport_on_client_close(lport, bpf_ntohl(tcp->ack_seq) - 3, clock_now());
 	return 0;
-}
-
-/*
- * Returns whether the server's packet responds to the SYN proxy's SYN and is not a refusal: a SYN-ACK, or an ACK or FIN
- * of an earlier connection while the proxy is still waiting. Such a packet goes to PROGRAM_SYNPROXY_SYNACK.
- */
-static __always_inline bool synproxy_is_server_response(struct local_port *lport, __u32 event)
-{
-	struct synproxy_port *proxy =
-		lport && (event == EV_SYN || event == EV_ACK || event == EV_FIN) ? synproxy_port_of(lport) : NULL;
-
-	return proxy && !lport_either_closed(lport) &&
-	       (event == EV_SYN || synproxy_get_state(proxy) != SYNPROXY_OPEN);
 }
 
 #endif

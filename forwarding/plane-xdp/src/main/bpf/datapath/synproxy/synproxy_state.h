@@ -22,8 +22,8 @@
  *   any           -> NONE     synproxy_bypass(): a connection begins with the client's own SYN
  *   any           -> WAITING  synproxy_set_waiting(): a connection begins with an ACK that has a valid cookie
  *   WAITING       -> OPEN     synproxy_set_open(): the server's SYN-ACK for the proxy's SYN arrives
- *   WAITING, OPEN -> OPEN     synproxy_reopen(): a SYN-ACK follows a FIN or reset, or accepts a new SYN of the
- *                             client; the client gets that SYN-ACK without the proxy's offsets
+ *   WAITING, OPEN -> OPEN     synproxy_reopen(): a SYN-ACK accepts a new SYN of the client; the client gets that
+ *                             SYN-ACK without the proxy's offsets
  */
 #ifndef SLUICE_SYNPROXY_STATE_H
 #define SLUICE_SYNPROXY_STATE_H

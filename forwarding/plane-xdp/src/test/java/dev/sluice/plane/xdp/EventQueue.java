@@ -48,6 +48,11 @@ final class EventQueue {
     }
   }
 
+  @SafeVarargs
+  final <T> T pick(T... choices) {
+    return choices[random.nextInt(choices.length)];
+  }
+
   boolean chance(int percent) {
     return random.nextInt(100) < percent;
   }

@@ -3,34 +3,21 @@ package dev.sluice.plane.xdp;
 import static dev.sluice.plane.xdp.EventQueue.MILLI;
 import static dev.sluice.plane.xdp.EventQueue.SECOND;
 
-import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
-import dev.sluice.config.model.forwarding.FullNat;
-import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.config.model.forwarding.Protocol;
-import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.socket.TcpAckProbe;
-import dev.sluice.lvs.ServiceTable;
-import dev.sluice.lvs.ServiceTable.Exclusion;
-import dev.sluice.lvs.ServiceTable.Features;
-import dev.sluice.lvs.ServiceTable.Persistence;
-import dev.sluice.lvs.ServiceTable.Real;
-import dev.sluice.lvs.ServiceTable.RealKey;
-import dev.sluice.lvs.ServiceTable.Scheduling;
 import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.SyncRecord;
 import dev.sluice.lvs.connection.SyncRecordServerCache;
 import dev.sluice.lvs.connection.SyncedConnection;
-import dev.sluice.lvs.contract.SampleServices;
 import dev.sluice.plane.xdp.HistoryPast.ClientEnd;
+import dev.sluice.plane.xdp.HistorySetup.Trait;
 import dev.sluice.plane.xdp.ModelConnection.Ending;
-import dev.sluice.plane.xdp.Rig.Hook;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -42,7 +29,6 @@ import org.jspecify.annotations.Nullable;
  * (docs/development/histories.md). This class is the network between them.
  */
 final class History {
-  private static final VirtualServer.Key ALL_PORTS = Rig.key(Protocol.TCP, "192.0.2.10", 0);
   static final VirtualServer.Key UDP_SERVICE = Rig.key(Protocol.UDP, "192.0.2.10", 80);
   static final String VIP = "192.0.2.10";
   static final String LOCAL_ADDRESS = "10.2.0.254";
@@ -61,21 +47,8 @@ final class History {
   private static final long LAN_NANOS = MILLI / 10;
   private static final long TIME_LIMIT_NANOS = 600 * SECOND;
 
-  /** What a search may leave out. */
-  enum Trait {
-    REUSED_PORTS,
-    PERSISTENCE,
-    LOST_RECORDS,
-    SLOW_LINK,
-    UDP,
-    BOTH_ACTIVE,
-    SPLIT_BRAIN,
-    RESIZES,
-    LOST_PACKETS,
-    MANY_PORTS
-  }
-
   final EventQueue time;
+  final HistorySetup setup;
   final HistoryDirector a;
   final HistoryDirector b;
   final HistoryJudge judge;
@@ -88,89 +61,36 @@ final class History {
   /** Whether the directors cannot reach each other. */
   boolean cut;
 
-  private final Set<Trait> traits;
-
-  /** With many ports: whether each connection has another one, as with passive FTP. */
-  private final boolean usesNewPorts;
-
-  private final Hook hook;
-  private final ForwardingMethod method;
-  private final ClientAddress clientAddress;
-  private final Features features;
   private final Map<Integer, EchoServer> servers = new HashMap<>();
   private final Map<String, Long> distances = new HashMap<>();
   private final Map<List<?>, ModelConnection> byPort = new HashMap<>();
   private final Map<List<?>, ClientEnd> portUsers = new HashMap<>();
 
+  /** The clients whose last SYN came to its server from the SYN proxy, and so has a local port. */
+  private final Set<ClientEnd> proxied = new HashSet<>();
+
   /** The client whose segment a director is processing. */
   private @Nullable ClientEnd sender;
 
+  private boolean senderOpens;
   private int busyPorts;
   private boolean disturbed = true;
   private long calmSince;
 
   History(long seed, List<HistoryHost> hosts, Set<Trait> allowed, boolean logs) {
     time = new EventQueue(seed, logs);
-    traits = EnumSet.noneOf(Trait.class);
-    Arrays.stream(Trait.values())
-        .filter(t -> time.chance(60) && allowed.contains(t))
-        .forEach(traits::add);
-    usesNewPorts = seed % 8 == 4;
-    hook = pick(Hook.XDP, Hook.TC);
-    method =
-        pick(
-            ForwardingMethod.DR,
-            ForwardingMethod.TUN,
-            ForwardingMethod.NAT,
-            ForwardingMethod.FULLNAT,
-            ForwardingMethod.FULLNAT);
-    // As the manual says, NAT and persistence do not work across active directors.
-    if (method == ForwardingMethod.NAT || traits.contains(Trait.PERSISTENCE)) {
-      traits.remove(Trait.BOTH_ACTIVE);
-    }
-    // A service for all ports needs persistence.
-    if (!traits.contains(Trait.PERSISTENCE)) {
-      traits.remove(Trait.MANY_PORTS);
-    }
-    clientAddress = pick(ClientAddress.HIDDEN, ClientAddress.PROXY_V1);
-    features =
-        Features.NONE
-            .withRedispatch(time.chance(50))
-            .withSynProxy(
-                method.translates() && time.chance(25) ? SynProxy.ON : Features.NONE.synProxy());
+    setup = new HistorySetup(seed, time, allowed);
     a = new HistoryDirector(this, hosts.getFirst(), "a");
     b = new HistoryDirector(this, hosts.getLast(), "b");
-    clientsUse = has(Trait.BOTH_ACTIVE) ? null : a;
+    clientsUse = setup.has(Trait.BOTH_ACTIVE) ? null : a;
     serversUse = a;
-    judge = new HistoryJudge(time, traits.contains(Trait.PERSISTENCE));
+    judge = new HistoryJudge(time, setup.has(Trait.PERSISTENCE));
     SERVERS.forEach(n -> servers.put(n, new EchoServer(time, n, this::fromServer)));
-  }
-
-  boolean has(Trait trait) {
-    return traits.contains(trait);
   }
 
   /** Returns whether the events are long over, so that only a few connections can still hang. */
   boolean isAfterEvents() {
     return !disturbed && time.now() > calmSince + 5 * SECOND;
-  }
-
-  boolean hasSynProxy() {
-    return features.synProxy().equals(SynProxy.ON);
-  }
-
-  VirtualServer.Key service() {
-    return has(Trait.MANY_PORTS) ? ALL_PORTS : Rig.WEB;
-  }
-
-  /** An active director has its own local address for full NAT, which no other can take over. */
-  boolean survivesCrashes() {
-    return !has(Trait.BOTH_ACTIVE) || method != ForwardingMethod.FULLNAT;
-  }
-
-  @SafeVarargs
-  private <T> T pick(T... choices) {
-    return choices[time.random.nextInt(choices.length)];
   }
 
   /** Plays the history to its end, after which {@link #judge} has the results. */
@@ -179,13 +99,13 @@ final class History {
       a.boot(0);
       b.boot(0);
       a.setMaster(true);
-      b.setMaster(has(Trait.BOTH_ACTIVE));
+      b.setMaster(setup.has(Trait.BOTH_ACTIVE));
       a.lastDaemon().start();
       b.lastDaemon().start();
       time.runUntil(() -> time.now() > SECOND);
       for (int i = 1; i <= CLIENTS; i++) {
         startClient(CLIENT_NETWORK + i);
-        if (has(Trait.UDP)) {
+        if (setup.has(Trait.UDP)) {
           int client = i;
           time.after(time.random.nextLong(3 * SECOND), () -> sendDatagrams(client));
         }
@@ -208,35 +128,6 @@ final class History {
     }
   }
 
-  /** Returns a director's table in which this server is drained, or none for 0. */
-  ServiceTable table(HistoryDirector director, int drained) {
-    String local = has(Trait.BOTH_ACTIVE) ? director.host.address : LOCAL_ADDRESS;
-    List<ServiceTable.Service> services = new ArrayList<>();
-    services.add(
-        new ServiceTable.Service(
-            service(),
-            Scheduling.of("rr"),
-            has(Trait.PERSISTENCE) ? new Persistence(600, 32) : Persistence.NONE,
-            features,
-            reals(service().port(), new FullNat(List.of(Rig.ip(local)), clientAddress), drained)));
-    if (has(Trait.UDP)) {
-      var fullNat = new FullNat(List.of(Rig.ip(local)), ClientAddress.HIDDEN);
-      services.add(SampleServices.of(UDP_SERVICE, "rr", reals(80, fullNat, drained)));
-    }
-    return new ServiceTable(services);
-  }
-
-  private List<Real> reals(int port, FullNat fullNat, int drained) {
-    FullNat way = method == ForwardingMethod.FULLNAT ? fullNat : FullNat.PLAIN;
-    List<Real> reals = new ArrayList<>();
-    for (int n : SERVERS) {
-      var key = new RealKey(Rig.ip("10.2.0." + n), port);
-      var real = new Real(key, 1, method, 0, 0, Tunnel.ipip(), way, Exclusion.NONE);
-      reals.add(n == drained ? real.withExclusion(Exclusion.DRAINED) : real);
-    }
-    return reals;
-  }
-
   HistoryDirector other(HistoryDirector one) {
     return one.equals(a) ? b : a;
   }
@@ -253,12 +144,14 @@ final class History {
   private void connect(String client, int port) {
     Ending ending =
         disturbed
-            ? pick(Ending.CLIENT_CLOSES, Ending.SERVER_CLOSES, Ending.HALF_CLOSE, Ending.RESET)
-            : pick(Ending.values());
+            ? time.pick(Ending.CLIENT_CLOSES, Ending.SERVER_CLOSES, Ending.HALF_CLOSE, Ending.RESET)
+            : time.pick(Ending.values());
     boolean last = !disturbed;
-    int nextPort = traits.contains(Trait.REUSED_PORTS) && time.chance(80) ? port : port + 1;
+    int nextPort = setup.has(Trait.REUSED_PORTS) && time.chance(80) ? port : port + 1;
     int toPort =
-        has(Trait.MANY_PORTS) ? pick(80, 443) + (usesNewPorts ? judge.connections() : 0) : 80;
+        setup.has(Trait.MANY_PORTS)
+            ? time.pick(80, 443) + (setup.usesNewPorts ? judge.connections() : 0)
+            : 80;
     var connection =
         new ModelConnection(
             time,
@@ -277,7 +170,7 @@ final class History {
   private void sendDatagrams(int client) {
     String from = CLIENT_NETWORK + client;
     byte[] packet = Ip4.packet(from, VIP, UDP, Ip4.udp(from, 4000, VIP, 80, client, true));
-    directorFor(from, 4000).receive(packet, () -> "a datagram of " + from + ":4000", hook);
+    directorFor(from, 4000).receive(packet, () -> "a datagram of " + from + ":4000", setup.hook);
     if (disturbed) {
       time.after(100 * MILLI + time.random.nextLong(400 * MILLI), () -> sendDatagrams(client));
     }
@@ -290,7 +183,7 @@ final class History {
   /** Nobody repeats a reset, so no director could make up for a lost one. */
   private boolean isLost(Segment s) {
     boolean lost =
-        has(Trait.LOST_PACKETS)
+        setup.has(Trait.LOST_PACKETS)
             && !ModelTcp.has(s, Frame.RST)
             && time.chance(s.flags() == (Frame.SYN | Frame.ACK) ? 15 : 2);
     if (lost) {
@@ -310,7 +203,7 @@ final class History {
           HistoryDirector director = directorFor(out.from(), out.port());
           // Behind the SYN proxy, only data shows that the server has answered.
           if (c != null
-              && !(hasSynProxy()
+              && !(setup.hasSynProxy()
                   && out.flags() == Frame.ACK
                   && out.data().length == 0
                   && c.server == 0)) {
@@ -321,13 +214,13 @@ final class History {
   }
 
   private void fromServer(Segment out) {
-    if (method.translates()) {
+    if (setup.method.translates()) {
       ModelConnection c = byPort.get(List.of(out.to(), out.toPort(), out.port()));
       if (c != null) {
         c.lastSentAt = time.now();
       }
       HistoryDirector owner = out.to().equals(a.host.address) ? a : b;
-      time.after(LAN_NANOS, () -> send(has(Trait.BOTH_ACTIVE) ? owner : serversUse, out));
+      time.after(LAN_NANOS, () -> send(setup.has(Trait.BOTH_ACTIVE) ? owner : serversUse, out));
     } else {
       toClient(out);
     }
@@ -335,7 +228,8 @@ final class History {
 
   private void send(HistoryDirector to, Segment in) {
     sender = in.to().equals(VIP) ? new ClientEnd(in.from(), in.port()) : null;
-    boolean passed = to.receive(in.packet(), () -> describe(in), hook);
+    senderOpens = in.flags() == Frame.SYN;
+    boolean passed = to.receive(in.packet(), () -> describe(in), setup.hook);
     sender = null;
     boolean own = List.of(VIP, LOCAL_ADDRESS, to.host.address).contains(in.to());
     if (passed && own && to.isMaster() && !ModelTcp.has(in, Frame.RST)) {
@@ -393,8 +287,8 @@ final class History {
       Segment s = Segment.of(ip);
       boolean noWindow = ports.getShort(TCP_WINDOW_OFFSET) == 0;
       int flags = s.flags() | (noWindow ? ModelTcp.NO_WINDOW : 0);
-      if (sender != null && s.flags() == Frame.SYN && method == ForwardingMethod.FULLNAT) {
-        onLocalPort(s, sender);
+      if (sender != null && s.flags() == Frame.SYN) {
+        onSyn(s, sender);
       }
       ModelConnection c = connection(sender, s.toPort());
       if (c != null && c.establishedAt < time.now() && ModelTcp.has(s, Frame.ACK)) {
@@ -413,7 +307,11 @@ final class History {
   }
 
   /** A history is too short for one director to use a local port twice. */
-  private void onLocalPort(Segment syn, ClientEnd client) {
+  private void onSyn(Segment syn, ClientEnd client) {
+    if (setup.method != ForwardingMethod.FULLNAT) {
+      boolean _ = senderOpens ? proxied.remove(client) : proxied.add(client);
+      return;
+    }
     ClientEnd before =
         portUsers.put(List.of(syn.from(), syn.port(), syn.to(), syn.toPort()), client);
     if (before != null && !before.equals(client)) {
@@ -422,9 +320,9 @@ final class History {
     }
   }
 
-  /** A live entry of full NAT lacks a local port only if another connection has taken its slot. */
+  /** A live entry loses its local port only if another connection has taken the slot. */
   void onCopy(SyncedConnection c) {
-    if (method == ForwardingMethod.FULLNAT
+    if ((setup.method == ForwardingMethod.FULLNAT || proxied.contains(endOf(c)))
         && !(c.detail() instanceof SyncedConnection.LocalPort)
         && (c.state() == ConnectionState.CLOSE_WAIT || c.state().isHandshake() || c.idle() < 0)) {
       judge.events.onPortConflict(endOf(c), endOf(c));
@@ -450,7 +348,7 @@ final class History {
   }
 
   private void sendRecord(HistoryDirector to, byte[] payload) {
-    boolean hostile = traits.contains(Trait.LOST_RECORDS);
+    boolean hostile = setup.has(Trait.LOST_RECORDS);
     int copies = cut ? 0 : !hostile ? 1 : time.chance(10) ? 0 : time.chance(10) ? 2 : 1;
     long sentAt = time.now();
     SyncedConnection c =
@@ -471,7 +369,7 @@ final class History {
   }
 
   long linkDelay() {
-    return traits.contains(Trait.SLOW_LINK) && time.chance(30) ? time.upTo(500 * MILLI) : LAN_NANOS;
+    return setup.has(Trait.SLOW_LINK) && time.chance(30) ? time.upTo(500 * MILLI) : LAN_NANOS;
   }
 
   static ClientEnd endOf(SyncedConnection c) {
@@ -486,17 +384,5 @@ final class History {
     }
     return "%s:%d > %s:%d [%s] %d"
         .formatted(s.from(), s.port(), s.to(), s.toPort(), flags, s.data().length);
-  }
-
-  @Override
-  public String toString() {
-    return "%s%s at %s%s%s %s"
-        .formatted(
-            method,
-            method == ForwardingMethod.FULLNAT ? " " + clientAddress : "",
-            hook,
-            features.redispatch() ? ", redispatch" : "",
-            hasSynProxy() ? ", SYN proxy" : "",
-            traits);
   }
 }

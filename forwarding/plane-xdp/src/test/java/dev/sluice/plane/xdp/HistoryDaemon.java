@@ -133,7 +133,8 @@ final class HistoryDaemon implements SyncLinkEnvironment {
         }
       }
       time.after(
-          SyncTiming.scanInterval(0, lossless && handovers == 0 && !history.has(History.Trait.UDP)),
+          SyncTiming.scanInterval(
+              0, lossless && handovers == 0 && !history.setup.has(HistorySetup.Trait.UDP)),
           this::scan);
     }
   }
@@ -161,10 +162,10 @@ final class HistoryDaemon implements SyncLinkEnvironment {
     boolean sent = sendsConnections();
     boolean sends = director.isMaster() || (handovers > 0 && sent) || lostSplitBrain;
     Set<VirtualServer.Key> excluded =
-        sends ? Set.of() : Set.of(history.service(), History.UDP_SERVICE);
+        sends ? Set.of() : Set.of(history.setup.service(), History.UDP_SERVICE);
     long takeovers = scope.takeovers() + (director.isMaster() && !wasMaster ? 1 : 0);
     wasMaster = director.isMaster();
-    boolean shared = !director.isMaster() || history.has(History.Trait.BOTH_ACTIVE);
+    boolean shared = !director.isMaster() || history.setup.has(HistorySetup.Trait.BOTH_ACTIVE);
     scope = new SyncScope(excluded, takeovers, handovers > 0, Set.of(), shared, false);
     director.plane().awaitConnections(handovers > 0 || wonSplitBrain);
     importRecords();

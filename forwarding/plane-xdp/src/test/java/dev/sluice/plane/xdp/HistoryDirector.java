@@ -118,7 +118,7 @@ final class HistoryDirector {
   void drain(int server) {
     host.enter();
     XdpPlane _ = plane();
-    Objects.requireNonNull(plane).apply(history.table(this, server));
+    Objects.requireNonNull(plane).apply(history.setup.table(this, server));
   }
 
   void configureRecords(List<PlaneSyncSettings.Recipient> recipients, long startedAt) {
@@ -174,13 +174,13 @@ final class HistoryDirector {
     String verdict = out.forwarded(last) ? "" : out.passed(last) ? ": passed" : ": dropped";
     time.note(() -> name + " gets " + description.get() + verdict);
     host.sent().forEach(sent -> history.route(this, sent));
-    if (history.hasSynProxy()) {
+    if (history.setup.hasSynProxy()) {
       host.returned().forEach(sent -> history.route(this, sent));
     }
     if (out.forwarded(last) || (last == Hook.XDP && out.action() == 3)) {
       history.route(this, out.bytes());
     }
-    if (daemon != null && history.has(History.Trait.MANY_PORTS)) {
+    if (daemon != null && history.setup.has(HistorySetup.Trait.MANY_PORTS)) {
       current.onSignals();
       current.takeCollisionProbes().forEach(history::send);
     }

@@ -3,7 +3,7 @@ package dev.sluice.plane.xdp;
 import static dev.sluice.plane.xdp.EventQueue.MILLI;
 import static dev.sluice.plane.xdp.EventQueue.SECOND;
 
-import dev.sluice.plane.xdp.History.Trait;
+import dev.sluice.plane.xdp.HistorySetup.Trait;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -54,12 +54,12 @@ final class HistoryEvents {
     List<Runnable> events = new ArrayList<>();
     events.add(() -> drain(then));
     events.add(() -> breakLink(any, then));
-    if (history.has(Trait.RESIZES)) {
+    if (history.setup.has(Trait.RESIZES)) {
       any.resize();
     }
-    if (history.has(Trait.BOTH_ACTIVE)) {
+    if (history.setup.has(Trait.BOTH_ACTIVE)) {
       events.addAll(Collections.nCopies(3, () -> reroute(any, then)));
-      if (history.survivesCrashes()) {
+      if (history.setup.survivesCrashes()) {
         events.add(() -> crashActive(any, then));
       }
     } else {
@@ -68,7 +68,7 @@ final class HistoryEvents {
       events.addAll(Collections.nCopies(2, () -> crash(master, then)));
       events.add(() -> kill(master, then));
       events.add(() -> rebootBackup(master.peer(), then));
-      if (history.has(Trait.SPLIT_BRAIN)) {
+      if (history.setup.has(Trait.SPLIT_BRAIN)) {
         events.add(() -> split(master, then));
       }
     }

@@ -161,7 +161,8 @@ final class HistoryJudge {
       return Excuse.HANDSHAKE_AT_BOTH_DIRECTORS;
     } else if (events.moves.stream().anyMatch(move -> hasMetPredecessor(c, move))) {
       return Excuse.SEGMENT_BEFORE_ITS_RECORD;
-    } else if (c.establishedAt == Long.MAX_VALUE && isBlocked(c)) {
+    } else if ((c.server == 0 && isBlocked(c))
+        || (c.establishedAt - c.openedAt > EventQueue.SECOND && sharesEntry(c, c.openedAt))) {
       return Excuse.ENTRY_SHARED_BY_MANY_PORTS;
     }
     if (sharesPortInSplit(c)) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.lab.Lab;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.linux.process.ThreadScheduling;
-import dev.sluice.plane.xdp.History.Trait;
+import dev.sluice.plane.xdp.HistorySetup.Trait;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -32,12 +32,12 @@ class HistoryTest {
   private static final int PROGRESS_SEEDS = 2_000;
   private static final String RARE_SEEDS =
       "1929,3782,6881,11597,11991,13106,14027,15791,16768,18466,21021,21258,26459,34173,36042,46929,"
-          + "205159,215027,317418,508339,511368,603025,606713,710116,801347,807783";
+          + "205159,215027,317418,508339,511368,603025,606713,710116,801347,807783,1001720,1016187,1101677,1104741";
 
   private static void writeLog(long seed, History history) {
     try {
       Path folder = Files.createDirectories(Path.of("target", "histories"));
-      Files.writeString(folder.resolve(seed + ".log"), history + "\n" + history.time.log);
+      Files.writeString(folder.resolve(seed + ".log"), history.setup + "\n" + history.time.log);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -67,7 +67,7 @@ class HistoryTest {
     try {
       history.play();
     } catch (RuntimeException | AssertionError e) {
-      throw new AssertionError("seed " + seed + ", " + history + "\n" + history.time.log, e);
+      throw new AssertionError("seed " + seed + ", " + history.setup + "\n" + history.time.log, e);
     }
     return history;
   }
@@ -118,7 +118,7 @@ class HistoryTest {
           writeLog(seed, play(seed, hosts, traits, true));
         }
         for (String finding : history.judge.findings) {
-          findings.add("seed %d, %s: %s".formatted(seed, history, finding));
+          findings.add("seed %d, %s: %s".formatted(seed, history.setup, finding));
           System.out.println(findings.getLast());
         }
         history.judge.excused.forEach((excuse, n) -> excused.merge(excuse, n, Integer::sum));

@@ -136,7 +136,8 @@ class RecordsTest {
       assertThat(states(r.backup)).containsExactly("ESTABLISHED", "ESTABLISHED");
 
       byte[] _ = r.forward(r.master, r.request(1, SYN, 0));
-      assertThat(r.records()).as("of established connections").isEmpty();
+      assertThat(r.share()).as("the entry may be stale").hasSize(1);
+      assertThat(states(r.backup)).as("the SYN may be forged").containsOnly("ESTABLISHED");
     });
   }
 
@@ -376,7 +377,6 @@ class RecordsTest {
     });
   }
 
-  /** A SYN for an established connection has no record, which must not look like a loss. */
   @Test
   void recordsAreNumberedWithoutGaps() {
     run(r -> {
@@ -386,7 +386,7 @@ class RecordsTest {
         for (int flags : new int[] {SYN, ACK, SYN}) {
           byte[] _ = r.forward(r.master, r.request(client, flags, 0));
         }
-        assertThat(r.records()).hasSize(1);
+        assertThat(r.records()).hasSize(2);
       }
     });
   }

@@ -120,6 +120,7 @@ final class ConnectionImporter {
     long[] keys = new long[2 * connections.size()];
     int keyCount = 0;
     boolean halfOpen = false;
+    boolean young = false;
     long latestStamp = 0;
     for (SyncedConnection c : connections) {
       latestStamp = Math.max(latestStamp, ConnectionStamps.checked(c.stamp()));
@@ -138,6 +139,7 @@ final class ConnectionImporter {
         } else if (indexes.real == ServerIndexes.NO_CAPACITY.real) {
           noServerSlot++;
         } else if (!c.state().isHandshake()) {
+          young |= c.state() == ConnectionState.ESTABLISHED_NEW;
           keys[keyCount++] = insert(c, indexes, writer, Kind.REMOTE, now);
         } else {
           halfOpen = true;
@@ -158,7 +160,7 @@ final class ConnectionImporter {
       return new InsertResult(
           inserted, unknown, tableFullCount, clashes.countNew(clashed), writer.recycled());
     } finally {
-      if (halfOpen) {
+      if (halfOpen || young) {
         SharedMemory.putInt(maps.syncRecordConfig, Layout.SyncState.PEER_HANDSHAKE_AT, now | 1);
       }
       if (keyCount > 0) {
