@@ -306,14 +306,17 @@ final class History {
     }
   }
 
-  /** A history is too short for one director to use a local port twice. */
   private void onSyn(Segment syn, ClientEnd client) {
-    if (setup.method != ForwardingMethod.FULLNAT) {
+    if (setup.method == ForwardingMethod.FULLNAT) {
+      onLocalPort(List.of(syn.from(), syn.port(), syn.to(), syn.toPort()), client);
+    } else {
       boolean _ = senderOpens ? proxied.remove(client) : proxied.add(client);
-      return;
     }
-    ClientEnd before =
-        portUsers.put(List.of(syn.from(), syn.port(), syn.to(), syn.toPort()), client);
+  }
+
+  /** A history is too short for one director to use a local port twice. */
+  private void onLocalPort(List<?> ends, ClientEnd client) {
+    ClientEnd before = portUsers.put(ends, client);
     if (before != null && !before.equals(client)) {
       judge.events.onPortConflict(before, client);
       judge.events.onPortConflict(client, before);
@@ -322,6 +325,10 @@ final class History {
 
   /** A live entry loses its local port only if another connection has taken the slot. */
   void onCopy(SyncedConnection c) {
+    // No packet shows the ports that the SYN proxy has with NAT.
+    if (setup.method == ForwardingMethod.NAT && c.detail() instanceof SyncedConnection.LocalPort p) {
+      onLocalPort(List.of(p.address(), p.port(), c.server().real(), p.serverPort()), endOf(c));
+    }
     if ((setup.method == ForwardingMethod.FULLNAT || proxied.contains(endOf(c)))
         && !(c.detail() instanceof SyncedConnection.LocalPort)
         && (c.state() == ConnectionState.CLOSE_WAIT || c.state().isHandshake() || c.idle() < 0)) {

@@ -29,6 +29,9 @@ final class HistoryDirector {
   /** The time of the peer's last scan whose changes have all reached this plane. */
   long copiedUpTo;
 
+  /** When a sweep last moved entries for a resize. */
+  long rehashedAt;
+
   private final History history;
   private final EventQueue time;
   private final String name;
@@ -132,6 +135,7 @@ final class HistoryDirector {
   void tick() {
     host.enter();
     if (!history.isAfterEvents() || time.now() / SECOND % 8 == 0) {
+      rehashedAt = setsInUse() >>> Integer.SIZE == 0 ? rehashedAt : time.now();
       plane().tick();
       Objects.requireNonNull(plane).writeFakeNextHops();
     }
@@ -139,10 +143,15 @@ final class HistoryDirector {
     host.sent().forEach(frame -> history.route(this, frame));
   }
 
+  /** Returns the table's mask, and during a resize its former mask in the upper half. */
+  private long setsInUse() {
+    return SharedMemory.getLong(plane().maps().config, Layout.Config.SETS_IN_USE);
+  }
+
   /** Halves the used part of the table. The sweeps move the entries, and let it grow again. */
   void resize() {
     MemorySegment config = plane().maps().config;
-    long mask = SharedMemory.getLong(config, Layout.Config.SETS_IN_USE);
+    long mask = setsInUse();
     if (mask >>> Integer.SIZE == 0) {
       time.note(() -> name + " resizes its table");
       SharedMemory.putLong(config, Layout.Config.SETS_IN_USE, mask << Integer.SIZE | mask >> 1);

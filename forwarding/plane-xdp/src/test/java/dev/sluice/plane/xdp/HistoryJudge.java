@@ -215,8 +215,15 @@ final class HistoryJudge {
         .anyMatch(m -> m.at() > c.openedAt - TRANSIT_NANOS && m.at() < c.establishedAt);
   }
 
+  /** A plane that had only the record reports the connection after its own first segment. */
   private static boolean lacksCopy(ModelConnection c, Move move) {
-    return c.openedAt < move.at() + TRANSIT_NANOS && move.lacksCopyOf(c.acknowledgedAt);
+    long reportedFrom =
+        c.firstSegments.entrySet().stream()
+            .filter(first -> !c.openers.containsKey(move.plane()) && first.getValue() < move.at())
+            .filter(first -> !first.getKey().equals(move.plane()))
+            .map(Map.Entry::getValue)
+            .reduce(c.acknowledgedAt, Math::max);
+    return c.openedAt < move.at() + TRANSIT_NANOS && move.lacksCopyOf(reportedFrom);
   }
 
   private boolean isAnsweredTwice(ModelConnection c) {

@@ -130,7 +130,8 @@ final class HistoryLink {
     if (!closed && link != null && link.hasPendingRequest() && scan != null) {
       unchecked(() -> {
         if (scan.number() > link.lastScan()) {
-          roundScannedAt = scan.atNanos();
+          // An entry that a resize has moved since the scan is left to the next round.
+          roundScannedAt = from.director.rehashedAt < scan.atNanos() ? scan.atNanos() : roundScannedAt;
           link.respond(scan);
         }
         while (link.isSending()) {
