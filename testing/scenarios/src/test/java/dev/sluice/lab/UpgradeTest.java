@@ -59,6 +59,11 @@ class UpgradeTest {
         real_server 10.98.0.11 8000 { }
         real_server 10.98.0.12 8000 { }
       }
+      virtual_server 10.98.0.100 8080 {
+        lb_kind FNAT
+        real_server 10.98.0.11 80 { }
+        real_server 10.98.0.12 80 { }
+      }
       """;
 
   private Lab lab;
@@ -80,6 +85,7 @@ class UpgradeTest {
     pair.both().forEach(LabDirector::awaitTable);
     clients =
         HttpTrafficProbe.start(pair.client, new HttpTrafficProbe.Plan(VIP, 80, "/", 20, 10_000, 0));
+    List<HttpTrafficProbe> probes = List.of(clients, startProxy(41, 80), startProxy(42, 8080));
     change(pair.a);
     String released = version(pair.a);
 
@@ -101,14 +107,23 @@ class UpgradeTest {
     weight--;
     assertSettings();
 
-    clients.awaitOutcomes(Lab.AWAIT_TIMEOUT);
-    HttpTrafficProbe.Summary summary = clients.summary(Long.MIN_VALUE);
-    System.out.println(summary);
-    assertThat(summary.failures()).isEmpty();
-    assertThat(summary.perServer()).containsOnlyKeys("web1", "web2");
+    for (HttpTrafficProbe probe : probes) {
+      probe.awaitOutcomes(Lab.AWAIT_TIMEOUT);
+      HttpTrafficProbe.Summary summary = probe.summary(Long.MIN_VALUE);
+      System.out.println(summary);
+      assertThat(summary.failures()).isEmpty();
+      assertThat(summary.perServer()).containsOnlyKeys("web1", "web2");
+    }
     for (HeldConnections connections : held) {
       assertThat(connections.kept()).as(connections::log).containsEntry(HELD_PORT, HELD);
     }
+  }
+
+  /** Starts a client that opens one connection after the other, from only a few ports. */
+  private HttpTrafficProbe startProxy(int number, int port) {
+    LabHost proxy = pair.lan.join(lab.host("proxy" + number), "10.98.0." + number + "/24");
+    proxy.sysctl("net.ipv4.ip_local_port_range", "40000 40007");
+    return HttpTrafficProbe.start(proxy, new HttpTrafficProbe.Plan(VIP, port, "/", 0, 10_000, 0));
   }
 
   private static Path previousRelease() {
@@ -132,6 +147,7 @@ class UpgradeTest {
       HeldConnections.serve(server, HELD_PORT, 1);
     }
     for (LabDirector director : pair.both()) {
+      director.host().sysctl("net.ipv4.ip_forward", "1");
       install(director, version);
       tokens.put(director, new ArrayList<>());
     }
