@@ -167,14 +167,13 @@ static __always_inline void migrate_skip_peer_lports(struct migrated_port *port_
 	__u32 count = source ? READ_ONCE(source->addr_range) >> 16 : 0,
 	      port = bpf_ntohs(port_copy->port);
 
-	if (!source || !lport_address_is_own(source, port_copy->addr_idx) ||
-	    real_is_synproxy_nat(port_copy->conn.real_idx))
+	if (!source || !lport_address_is_own(source, port_copy->addr_idx))
 		return;
-	if (port >= config.lport_gap_start)
-		port -= config.lport_gap_size;
+	/* The inverse of lport_port_at(). */
+	if (!real_is_synproxy_nat(port_copy->conn.real_idx))
+		port -= config.lport_first + (port >= config.lport_gap_start ? config.lport_gap_size : 0);
 	/* The cursor counts pairs of port and address, so each port stands for `count` positions. */
-	WRITE_ONCE(source->port_cursor,
-		   (port - config.lport_first + config.lport_count / 4) * count);
+	WRITE_ONCE(source->port_cursor, (port + config.lport_count / 4) * count);
 }
 
 /*

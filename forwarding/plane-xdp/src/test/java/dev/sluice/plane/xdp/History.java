@@ -326,7 +326,8 @@ final class History {
   /** A live entry loses its local port only if another connection has taken the slot. */
   void onCopy(SyncedConnection c) {
     // No packet shows the ports that the SYN proxy has with NAT.
-    if (setup.method == ForwardingMethod.NAT && c.detail() instanceof SyncedConnection.LocalPort p) {
+    if (setup.method == ForwardingMethod.NAT
+        && c.detail() instanceof SyncedConnection.LocalPort p) {
       onLocalPort(List.of(p.address(), p.port(), c.server().real(), p.serverPort()), endOf(c));
     }
     if ((setup.method == ForwardingMethod.FULLNAT || proxied.contains(endOf(c)))
@@ -362,7 +363,7 @@ final class History {
         Objects.requireNonNull(SyncRecord.of(ByteBuffer.wrap(payload)))
             .connection(0, new SyncRecordServerCache());
     if (c != null) {
-      judge.events.onRecordSent(endOf(c));
+      judge.events.onRecordSent(endOf(c), c.stamp());
     }
     for (int i = 0; i < copies; i++) {
       time.after(

@@ -242,7 +242,7 @@ final class HistoryDaemon implements SyncLinkEnvironment {
       SyncedConnection c = accepted.get(i);
       time.note(() -> director + " gets the record " + describe(c));
       if (!isRejectedHandshake(c)) {
-        history.judge.events.onRecord(History.endOf(c), sentAt.get(i), director.life());
+        history.judge.events.onRecord(History.endOf(c), sentAt.get(i), c.stamp(), director.life());
       }
     }
   }

@@ -91,10 +91,13 @@ final class HistoryJudge {
     boolean same = before != null && before.server == server && before.port == port;
     flows.put(client, new Flow(server, port, same ? before.since : now, now));
     if (before != null && !same) {
+      // A flow whose copy found no local port has been judged for that.
       report(
           "other flow: %s went to %d instead of %d at %s"
               .formatted(client, server, before.server, now()),
-          excuseChange(before));
+          events.rivalsOf(new ClientEnd(client, 4000)).isEmpty()
+              ? excuseChange(before)
+              : Excuse.YOUNG_UDP_FLOW_IN_A_TAKEOVER);
     }
   }
 

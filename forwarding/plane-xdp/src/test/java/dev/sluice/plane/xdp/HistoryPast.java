@@ -40,7 +40,9 @@ final class HistoryPast {
     }
   }
 
-  private record Arrival(long sentAt, long at, String plane) {}
+  private record Sent(long at, long stamp) {}
+
+  private record Arrival(long sentAt, long stamp, long at, String plane) {}
 
   private record Recipient(long from, String plane) {}
 
@@ -53,7 +55,7 @@ final class HistoryPast {
   final List<Period> splits = new ArrayList<>();
 
   private final EventQueue time;
-  private final Map<ClientEnd, List<Long>> sentRecords = new HashMap<>();
+  private final Map<ClientEnd, List<Sent>> sentRecords = new HashMap<>();
   private final Map<ClientEnd, List<Arrival>> records = new HashMap<>();
   private final Map<String, List<Recipient>> recipients = new HashMap<>();
   private final Map<String, List<Period>> absences = new HashMap<>();
@@ -101,12 +103,12 @@ final class HistoryPast {
     listOf(recipients, sender).add(new Recipient(time.now(), recipient));
   }
 
-  void onRecordSent(ClientEnd client) {
-    listOf(sentRecords, client).add(time.now());
+  void onRecordSent(ClientEnd client, long stamp) {
+    listOf(sentRecords, client).add(new Sent(time.now(), stamp));
   }
 
-  void onRecord(ClientEnd client, long sentAt, String plane) {
-    listOf(records, client).add(new Arrival(sentAt, time.now(), plane));
+  void onRecord(ClientEnd client, long sentAt, long stamp, String plane) {
+    listOf(records, client).add(new Arrival(sentAt, stamp, time.now(), plane));
   }
 
   /**
@@ -154,21 +156,25 @@ final class HistoryPast {
             .anyMatch(r -> r.sentAt >= c.openedAt && r.sentAt <= handshakeEnd(c));
     boolean sent =
         listOf(sentRecords, c.clientEnd()).stream()
-            .anyMatch(at -> at >= c.openedAt && at <= lastSent);
+            .anyMatch(r -> r.at >= c.openedAt && r.at <= lastSent);
     return !arrived
         && (sent
             || c.openers.entrySet().stream()
-                .anyMatch(opener -> !sendsRecords(opener.getKey(), plane, opener.getValue())));
+                .anyMatch(opener ->
+                    !sendsRecords(opener.getKey(), plane, opener.getValue())
+                        || !sendsRecords(
+                            opener.getKey(), plane, Math.min(c.acknowledgedAt, c.endedAt))));
   }
 
   /** Each SYN gives the connection a new stamp, and a plane's end counts only for its own. */
   boolean missesLastRecord(ModelConnection c, String plane) {
     return listOf(sentRecords, c.clientEnd()).stream()
-        .filter(at -> at >= c.openedAt && at <= c.answeredAt)
-        .reduce(Math::max)
+        .filter(r -> r.at >= c.openedAt && r.at <= c.answeredAt)
+        .reduce((_, last) -> last)
         .filter(last ->
             listOf(records, c.clientEnd()).stream()
-                .noneMatch(r -> r.plane.equals(plane) && r.sentAt == last && r.at < c.closedAt))
+                .noneMatch(
+                    r -> r.plane.equals(plane) && r.stamp == last.stamp && r.at < c.closedAt))
         .isPresent();
   }
 

@@ -67,13 +67,15 @@ public final class LocalPortIndex {
     if (allocated == null || allocated.port() == 0) {
       return null;
     }
+    long newest = -1;
     for (int bucket = bucketOf(key, allocated.port());
         buckets.getAtIndex(JAVA_INT, bucket) != 0;
         bucket = bucket + 1 & bucketCount - 1) {
-      if (table.belongsTo(buckets.getAtIndex(JAVA_INT, bucket) - 1, key, allocated)) {
-        return table.read(buckets.getAtIndex(JAVA_INT, bucket) - 1, family);
+      long slot = buckets.getAtIndex(JAVA_INT, bucket) - 1;
+      if (table.belongsTo(slot, key, allocated) && table.isNewer(slot, newest)) {
+        newest = slot;
       }
     }
-    return null;
+    return newest < 0 ? null : table.read(newest, family);
   }
 }

@@ -192,16 +192,31 @@ public final class LocalPortTable {
       long serverEndpoint = endpoint | (long) EndpointHashTable.swapPortBytes(candidate) << 32;
       long baseSlot = (serverEndpoint * Layout.SERVICE_HASH + local) >>> Layout.SET_SHIFT;
       long slot = (baseSlot + EndpointHashTable.swapPortBytes(port.port & 0xffff)) & (size() - 1);
-      // The client's earlier connection may have had the same number at another server port.
-      if (belongsTo(slot, connectionKey, port) && (newest < 0 || isNewer(slot, newest))) {
+      // Another server's record may be in that slot.
+      if (belongsTo(slot, connectionKey, port)
+          && serverPort(slot) == candidate
+          && isNewer(slot, newest)) {
         newest = slot;
       }
     }
     return newest < 0 ? null : read(newest, family);
   }
 
-  /** The times are coarse. If they are equal, the port whose connection is open is the newer. */
-  private boolean isNewer(long slot, long other) {
+  private int serverPort(long slot) {
+    return EndpointHashTable.swapPortBytes(
+        ports.get(JAVA_SHORT, slot * portBytes + serverPortOffset) & 0xffff);
+  }
+
+  /**
+   * Compares two records of one client port, whose earlier connection may have had the same number
+   * elsewhere. The times are coarse. If they are equal, the open connection is the newer.
+   *
+   * @param other a slot, or -1 for none
+   */
+  boolean isNewer(long slot, long other) {
+    if (other < 0) {
+      return true;
+    }
     int lastEvent = Layout.LocalPort.LAST_EVENT;
     short later =
         (short)
@@ -242,7 +257,7 @@ public final class LocalPortTable {
         address(ports.get(JAVA_SHORT, offset + address) & addressMask, family),
         EndpointHashTable.swapPortBytes(port(slot) & 0xffff),
         Protocol.of(ports.get(JAVA_BYTE, offset + protocolOffset) & 0xff),
-        EndpointHashTable.swapPortBytes(ports.get(JAVA_SHORT, offset + serverPortOffset) & 0xffff),
+        serverPort(slot),
         new TcpOffsets(
             ports.get(JAVA_INT, offset + sequenceOffset),
             ports.get(JAVA_INT, offset + timestampOffset),
