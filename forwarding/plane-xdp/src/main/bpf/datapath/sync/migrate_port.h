@@ -69,9 +69,11 @@ enum port_outcome {
  * the end of an established owner, whose report was lost or has yet to arrive here. Unless the owner is closed, its
  * last packet must not be later than that of `flow`, which could otherwise be a late copy. A copy is not seconds late,
  * so an owner that has been idle for that long is one that the serving peer does not have, and yields in any case. A
- * fresh handshake of this director keeps its port, of which the peer may not have heard yet.
+ * fresh handshake of this director keeps its port, of which the peer may not have heard yet. The peer never hears of
+ * one for which the SYN proxy still waits, and its client can start over.
  */
-static __always_inline bool migrate_owner_yields_lport(struct conn *conn, struct flow *flow)
+static __always_inline bool migrate_owner_yields_lport(struct conn *conn, struct local_port *lport,
+						       struct flow *flow)
 {
 	__u32 state = conn_state(READ_ONCE(conn->meta));
 	__s32 older_by = flow->last_seen - READ_ONCE(conn->last_seen);
@@ -79,7 +81,8 @@ static __always_inline bool migrate_owner_yields_lport(struct conn *conn, struct
 	if ((__s32)(flow->now - READ_ONCE(conn->last_seen)) > (__s32)SECONDS(5) &&
 	    !(config.knobs & KNOB_AWAITING_SYNC) && migrate_is_served_by_peer(conn))
 		return true;
-	if (state_is_closed(state) || (older_by >= 0 && migrate_is_served_by_peer(conn)))
+	if (state_is_closed(state) || (older_by >= 0 && migrate_is_served_by_peer(conn)) ||
+	    synproxy_get_state(synproxy_port_of(lport)) == SYNPROXY_WAITING)
 		return true;
 	return older_by > (__s32)config.half_second && !state_is_established(state);
 }
@@ -114,7 +117,7 @@ __noinline int migrate_lock_lport(struct flow *flow, __u32 slot, __u32 port, __u
 	owned = key && key != flow->key && lport_is_owned_by(&other, lport, &ref);
 	if (owned && (state_is_closed(state) ? !conn_is_orphan(state, flow->last_seen, flow->now) ||
 						       !state_is_closed(conn_state(READ_ONCE(ref.conn->meta)))
-					     : !migrate_owner_yields_lport(ref.conn, flow))) {
+					     : !migrate_owner_yields_lport(ref.conn, lport, flow))) {
 		/* With another number, a port of another server or local address occupies the slot. */
 		outcome = lport->port == port ? OUTCOME_CLASHED : OUTCOME_TABLE_FULL;
 	} else if (lport_lock(lport, key, flow->key)) {

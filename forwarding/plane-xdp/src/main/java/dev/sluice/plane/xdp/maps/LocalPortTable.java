@@ -192,7 +192,7 @@ public final class LocalPortTable {
       long serverEndpoint = endpoint | (long) EndpointHashTable.swapPortBytes(candidate) << 32;
       long baseSlot = (serverEndpoint * Layout.SERVICE_HASH + local) >>> Layout.SET_SHIFT;
       long slot = (baseSlot + EndpointHashTable.swapPortBytes(port.port & 0xffff)) & (size() - 1);
-      // Another server's record may be in that slot.
+      // Two ports of a server can have the same slots.
       if (belongsTo(slot, connectionKey, port)
           && serverPort(slot) == candidate
           && isNewer(slot, newest)) {

@@ -164,6 +164,10 @@ final class LocalPortFinder {
     InetAddress real = server.real().address();
     int family = AddressBytes.family(real);
     LocalPort found = index == null ? null : index.ports.find(key, halfOpen, way, family);
+    if (found != null) {
+      // An old index may have only the client's previous connection, to another server.
+      found = table.find(key, allocated, real, protocol, found.serverPort());
+    }
     if (found != null || indexedInThisRound) {
       return found;
     }
