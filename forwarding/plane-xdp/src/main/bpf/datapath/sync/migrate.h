@@ -165,8 +165,11 @@ __noinline int migrate_update(struct flow *flow, struct migrated_conn *copy, str
 	if (flow->stamp != stamp)
 		conn_set_stamp(conn, flow->stamp);
 	/* A record says too little to stand in for this director's own report. */
-	if (copy->kind != MIGRATED_RECORDED)
-		sync_flag_change(conn, !has_update);
+	if (copy->kind != MIGRATED_RECORDED && has_update)
+		sync_flag_change(conn, false);
+	/* With both flags, the entry is reported even if it has not changed (migrate_correct_peer()). */
+	if (migrate_is_from_peer(copy))
+		sync_flag_change(conn, true);
 	return 1;
 }
 

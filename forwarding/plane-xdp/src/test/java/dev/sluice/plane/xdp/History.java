@@ -84,7 +84,7 @@ final class History {
     b = new HistoryDirector(this, hosts.getLast(), "b");
     clientsUse = setup.has(Trait.BOTH_ACTIVE) ? null : a;
     serversUse = a;
-    judge = new HistoryJudge(time, setup.has(Trait.PERSISTENCE));
+    judge = new HistoryJudge(time, setup);
     SERVERS.forEach(n -> servers.put(n, new EchoServer(time, n, this::fromServer)));
   }
 

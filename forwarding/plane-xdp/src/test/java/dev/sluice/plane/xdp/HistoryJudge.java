@@ -57,11 +57,13 @@ final class HistoryJudge {
   private final Map<String, Flow> flows = new HashMap<>();
   private final EventQueue time;
   private final boolean persistent;
+  private final boolean proxied;
   private final List<ModelConnection> connections = new ArrayList<>();
 
-  HistoryJudge(EventQueue time, boolean persistent) {
+  HistoryJudge(EventQueue time, HistorySetup setup) {
     this.time = time;
-    this.persistent = persistent;
+    persistent = setup.has(HistorySetup.Trait.PERSISTENCE);
+    proxied = setup.hasSynProxy();
     events = new HistoryPast(time);
   }
 
@@ -240,10 +242,12 @@ final class HistoryJudge {
   /** The new director knew neither of the previous connection's end, nor of the new connection. */
   private boolean hasMetPredecessor(ModelConnection c, Move move) {
     Long metAt = c.firstSegments.get(move.plane());
-    return metAt != null
+    // The SYN proxy has nothing to record until its cookie has returned.
+    boolean hasOnlyCookie =
+        proxied && !c.openers.containsKey(move.plane()) && c.acknowledgedAt > move.at();
+    return (hasOnlyCookie || (metAt != null && events.missesRecord(c, move.plane(), metAt)))
         && move.at() < c.endedAt
         && lacksCopy(c, move)
-        && events.missesRecord(c, move.plane(), metAt)
         && predecessors(c).limit(1).anyMatch(o -> o.closedAt > move.copiedUpTo());
   }
 
