@@ -160,19 +160,22 @@ final class Frame {
     out.putShort((short) 0x1234).putShort((short) fragment);
     out.put((byte) ttl).put((byte) protocol).putShort((short) 0);
     out.put(sourceAddress).put(destinationAddress).put(options);
-    if (protocol == 17) {
-      out.putShort((short) sourcePort).putShort((short) destinationPort);
-      out.putShort((short) (udpLength < 0 ? 8 + payload.length : udpLength)).putShort((short) 0);
-    } else if (protocol == 6) {
-      out.putShort((short) sourcePort).putShort((short) destinationPort);
-      out.putInt(1).putInt(1).put((byte) (dataOffset << 4)).put((byte) flags);
-      out.putShort((short) 1000).putShort((short) 0).putShort((short) 0);
-    } else if (protocol == 132) {
-      out.putShort((short) sourcePort).putShort((short) destinationPort);
-      out.putInt(0x11223344).putInt(0);
-      out.put((byte) chunk).put((byte) 0).putShort((short) (4 + payload.length));
-    } else {
-      out.putLong(0x0800000000000000L);
+    switch (protocol) {
+      case 17 -> {
+        out.putShort((short) sourcePort).putShort((short) destinationPort);
+        out.putShort((short) (udpLength < 0 ? 8 + payload.length : udpLength)).putShort((short) 0);
+      }
+      case 6 -> {
+        out.putShort((short) sourcePort).putShort((short) destinationPort);
+        out.putInt(1).putInt(1).put((byte) (dataOffset << 4)).put((byte) flags);
+        out.putShort((short) 1000).putShort((short) 0).putShort((short) 0);
+      }
+      case 132 -> {
+        out.putShort((short) sourcePort).putShort((short) destinationPort);
+        out.putInt(0x11223344).putInt(0);
+        out.put((byte) chunk).put((byte) 0).putShort((short) (4 + payload.length));
+      }
+      default -> out.putLong(0x0800000000000000L);
     }
     out.put(payload);
     byte[] bytes = out.array();

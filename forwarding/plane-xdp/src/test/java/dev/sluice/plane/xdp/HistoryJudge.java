@@ -272,8 +272,8 @@ final class HistoryJudge {
 
   private boolean sharesPortInSplit(ModelConnection c) {
     return hadPortConflictInSplit(c.clientEnd())
-        || events.splitsWithHandshakeOf(c).findAny().isPresent()
-            && predecessors(c).findAny().isPresent();
+        || (events.splitsWithHandshakeOf(c).findAny().isPresent()
+            && predecessors(c).findAny().isPresent());
   }
 
   private boolean sharesEntry(ModelConnection c) {

@@ -131,7 +131,8 @@ final class HistoryLink {
       unchecked(() -> {
         if (scan.number() > link.lastScan()) {
           // An entry that a resize has moved since the scan is left to the next round.
-          roundScannedAt = from.director.rehashedAt < scan.atNanos() ? scan.atNanos() : roundScannedAt;
+          roundScannedAt =
+              from.director.rehashedAt < scan.atNanos() ? scan.atNanos() : roundScannedAt;
           link.respond(scan);
         }
         while (link.isSending()) {

@@ -71,7 +71,7 @@ public final class LocalPortIndex {
     for (int bucket = bucketOf(key, allocated.port());
         buckets.getAtIndex(JAVA_INT, bucket) != 0;
         bucket = bucket + 1 & bucketCount - 1) {
-      long slot = buckets.getAtIndex(JAVA_INT, bucket) - 1;
+      long slot = buckets.getAtIndex(JAVA_INT, bucket) - 1L;
       if (table.belongsTo(slot, key, allocated) && table.isNewer(slot, newest)) {
         newest = slot;
       }

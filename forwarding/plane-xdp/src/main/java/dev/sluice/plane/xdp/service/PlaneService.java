@@ -173,6 +173,7 @@ public final class PlaneService {
      * hash, which the JVM would have to generate.
      */
     @Override
+    @SuppressWarnings("EqualsHashCode")
     public int hashCode() {
       return index;
     }
