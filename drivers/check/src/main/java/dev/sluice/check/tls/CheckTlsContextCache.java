@@ -15,12 +15,12 @@ import java.security.PrivateKey;
 import java.security.SecureRandom;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.KeyManager;
@@ -47,7 +47,7 @@ public final class CheckTlsContextCache implements AutoCloseable {
   private static final String ALIAS = "client";
 
   private static final int RESUMED_SECONDS =
-      (int) TimeUnit.NANOSECONDS.toSeconds(TlsResumptionState.FULL_HANDSHAKE_INTERVAL_NANOS);
+      (int) Duration.ofNanos(TlsResumptionState.FULL_HANDSHAKE_INTERVAL_NANOS).toSeconds();
 
   private static final long POLL_INTERVAL_NANOS = 1_000_000_000L;
   private static final int RETRY_POLLS = 5;
