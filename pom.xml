@@ -69,24 +69,25 @@
     <sluice.reports>surefire-reports</sluice.reports>
     <!-- -Dsluice.scenarios=skip leaves out the tests of testing/scenarios, which need root. -->
     <sluice.scenarios>run</sluice.scenarios>
-    <errorprone.version>2.52.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <errorprone.unchanged>none</errorprone.unchanged>
-    <errorprone.argument>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-(test-)?sources/.*|${errorprone.unchanged} -XepOpt:NullAway:OnlyNullMarked=true</errorprone.argument>
-    <jspecify.version>1.0.0</jspecify.version>
+    <!-- MixedMutabilityReturnType objects to every early "return List.of()" in a method that fills a list. -->
+    <errorprone.argument>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-(test-)?sources/.*|${errorprone.unchanged} -XepOpt:NullAway:OnlyNullMarked=true -Xep:MixedMutabilityReturnType:OFF</errorprone.argument>
+    <jspecify.version>1.0.1</jspecify.version>
     <picocli.version>4.7.7</picocli.version>
-    <jline.version>4.5.0</jline.version>
+    <jline.version>4.7.1</jline.version>
     <commons-io.version>2.22.0</commons-io.version>
     <dnsjava.version>3.7.1</dnsjava.version>
-    <slf4j.version>2.0.17</slf4j.version>
+    <slf4j.version>2.0.20</slf4j.version>
     <dbus-java.version>5.2.2</dbus-java.version>
     <angus-mail.version>2.0.5</angus-mail.version>
     <jsonb.version>3.11</jsonb.version>
-    <jackson.version>3.2.4</jackson.version>
+    <jackson.version>3.3.1</jackson.version>
     <fabric8.version>8.0.0</fabric8.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
   </properties>
 
   <dependencyManagement>
@@ -306,17 +307,17 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.4</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.7.0</version>
+          <version>3.8.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -353,7 +354,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <!-- Tests run on the class path: the module arrows are proved by the compiler and by ArchUnit. -->
           <useModulePath>false</useModulePath>
@@ -444,7 +445,7 @@
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
             <artifactId>spotless-maven-plugin</artifactId>
-            <version>3.11.0</version>
+            <version>3.12.0</version>
             <configuration>
               <java>
                 <includes>

@@ -41,7 +41,7 @@
       <!-- The credential chain and request signing. The EC2 client is left out for its size. -->
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>auth</artifactId>
-      <version>2.61.4</version>
+      <version>2.61.10</version>
       <exclusions>
         <exclusion>
           <groupId>software.amazon.awssdk</groupId>
@@ -57,7 +57,7 @@
       <!-- Unlike the JDK's clients, it tries every address of a name. -->
       <groupId>org.apache.httpcomponents.client5</groupId>
       <artifactId>httpclient5</artifactId>
-      <version>5.6.4</version>
+      <version>5.7</version>
     </dependency>
   </dependencies>
 

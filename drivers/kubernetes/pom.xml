@@ -13,10 +13,18 @@
   <dependencyManagement>
     <dependencies>
       <dependency>
-        <!-- fabric8's version; Jackson asks for an older one. -->
+        <!-- fabric8 asks for an older Jackson than the daemon's jackson-core, with which these run. -->
+        <groupId>tools.jackson</groupId>
+        <artifactId>jackson-bom</artifactId>
+        <version>${jackson.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <!-- fabric8 and Jackson ask for different versions. -->
         <groupId>org.snakeyaml</groupId>
         <artifactId>snakeyaml-engine</artifactId>
-        <version>3.1.1</version>
+        <version>3.2</version>
       </dependency>
     </dependencies>
   </dependencyManagement>

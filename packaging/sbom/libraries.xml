@@ -12,7 +12,7 @@
       <!-- It contains the CycloneDX schemas, and brings Jackson. -->
       <groupId>org.cyclonedx</groupId>
       <artifactId>cyclonedx-core-java</artifactId>
-      <version>12.2.0</version>
+      <version>13.5.0</version>
     </dependency>
   </dependencies>
 
