@@ -400,6 +400,10 @@
                       <version>[25,)</version>
                       <message>Run Maven with JDK 25: set JAVA_HOME.</message>
                     </requireJavaVersion>
+                    <requireMavenVersion>
+                      <version>[3.10,)</version>
+                      <message>sluice needs Maven 3.10: install it, or run ./dev setup and use .build/maven/bin/mvn.</message>
+                    </requireMavenVersion>
                     <dependencyConvergence/>
                   </rules>
                 </configuration>

@@ -35,7 +35,7 @@ lock_build() {
 
 # Has the next build made again for the dashboard's sake, where it can have one by now.
 want_dashboard() {
-  if find_build && ! has_dashboard && has_program npm; then
+  if find_build && ! has_dashboard && has_node; then
     rm -f "$root/.build/stamp"
   fi
 }
@@ -77,11 +77,7 @@ compile() {
     as_owner "$script" >/dev/null 2>&1 8<&- &
     jobs+=($!)
   done
-  if ! logged_maven "$@" -T 2; then
-    # Maven 3.8 has no lock for its repository, so two modules can spoil each other's download.
-    grep -qE '^\[ERROR\].*(Could not (transfer|resolve)|could not be resolved|Resolution)' "$1" &&
-      logged_maven "$@" || status=1
-  fi
+  logged_maven "$@" -T 2 || status=1
   wait "${jobs[@]}" || true
   return $status
 }

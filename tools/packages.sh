@@ -4,7 +4,8 @@
 
 # A package a line: what needs it, Debian's name, the name for dnf (- where it has none), and a program or file
 # by which it is recognized. 'build' includes the daemon, 'test' is the first tier of tests, 'rest' is what only the
-# second tier needs, 'lint' is tools/lint, and 'dist' is packaging.
+# second tier needs, 'lint' is tools/lint, and 'dist' is packaging. Where the distribution's Maven and Node.js are too
+# old, they fetch the newer ones (tools/maven, tools/node).
 package_table='
 build      clang                 clang                 clang
 build      llvm                  llvm                  llvm-strip
@@ -140,15 +141,13 @@ os_property() { sed -n "s/^$1=//p" "$os_release" 2>/dev/null | tr -d '"'; }
 
 # dnf_commands NAME...: prints the commands that install these packages.
 dnf_commands() {
-  local id version options=''
-  id=$(os_property ID) version=$(os_property VERSION_ID)
+  local id options=''
+  id=$(os_property ID)
   if [[ " $id $(os_property ID_LIKE) " == *' rhel '* ]]; then
     # libbpf-devel is in the repository CRB, and EPEL has BIRD, Chromium and other programs for the tests.
     [ "$id" != rhel ] || echo "  # On RHEL, first get the package epel-release from the Fedora project."
     echo "  dnf install epel-release dnf-plugins-core"
     echo "  crb enable"
-    # The default of version 9 is Node.js 16.
-    [[ ${version%%.*} != 9 || " $* " != *' nodejs '* ]] || echo "  dnf module enable nodejs:22"
     # Some programs for the tests are in no repository, and one unknown name would make dnf install nothing.
     options=' --setopt=strict=0'
   fi
@@ -194,9 +193,37 @@ available_packages() {
   done
 }
 
-# provide PURPOSE...: installs what is missing of their packages, and a JDK. Sets JAVA_HOME.
+# Whether mvn is Maven 3.10 or later.
+has_maven() {
+  local mvn wanted='3\.[1-9][0-9]|[4-9]\.'
+  mvn=$(command -v mvn) || return 1
+  mvn=$(readlink -f "$mvn")
+  # The name of the jar saves the start of a JVM. A version manager's shim has no jar beside it.
+  [[ $(compgen -G "${mvn%/bin/*}/lib/maven-core-*.jar") =~ /maven-core-($wanted) ]] ||
+    [[ $(mvn -B --version 2>/dev/null) =~ Apache\ Maven\ ($wanted) ]]
+}
+
+# Whether node is Node.js 26 or later, and has npm.
+has_node() { command -v npm >/dev/null && [[ $(node --version 2>/dev/null) =~ ^v(2[6-9]|[3-9][0-9])\. ]]; }
+
+# use_fetched maven|node: puts what the script of this name in tools/ has fetched first on the PATH, if it has.
+use_fetched() { [ -d "$root/.build/$1/bin" ] && export PATH=$root/.build/$1/bin:$PATH; }
+
+locate_maven() { has_maven || { use_fetched maven && has_maven; }; }
+
+locate_node() {
+  local authorities=/etc/ssl/certs/ca-certificates.crt
+  has_node && return
+  use_fetched node || return
+  # It has its own list of certificate authorities, but a mirror may need one of this machine's.
+  [ ! -r $authorities ] || export NODE_EXTRA_CA_CERTS=${NODE_EXTRA_CA_CERTS:-$authorities}
+  has_node
+}
+
+# provide PURPOSE...: installs what is missing of their packages, a JDK, Maven for 'build' and Node.js for 'dashboard'.
+# Sets JAVA_HOME and PATH.
 provide() {
-  local wanted jdk=() missing
+  local wanted jdk=() missing fetch_node=
   read -ra wanted <<<"$(packages_for "$@")"
   [ -z "${JAVA_HOME:-}" ] || is_jdk25 "$JAVA_HOME" || say "JAVA_HOME is ignored: $JAVA_HOME is no JDK 25"
   if ! locate_jdk; then
@@ -210,6 +237,11 @@ provide() {
       [ -n "${CONDA_CHANNEL_ALIAS:-}" ] || wanted+=(nodejs npm)
     fi
   fi
+  if ! locate_node && [[ " $* " == *' dashboard '* ]]; then
+    fetch_node=1
+    # What tools/node works with.
+    wanted+=(curl unzip zstd)
+  fi
   read -ra missing <<<"$(missing_packages "${wanted[@]}") ${jdk[*]}"
   if [ ${#missing[@]} != 0 ] && has_apt && is_root; then
     update_package_lists
@@ -218,11 +250,17 @@ provide() {
   [ ${#missing[@]} = 0 ] || install_packages "${missing[@]}"
   locate_jdk || "$root/tools/jdk" || exit
   find_jdk
-  # Else Debian's Maven begins with four warnings about itself.
-  export MAVEN_OPTS="--sun-misc-unsafe-memory-access=allow ${MAVEN_OPTS:-}"
   # The fetched JDK has its own list of certificate authorities, but a mirror may need one of this machine's.
   if [ "$JAVA_HOME" = "$root/.build/jdk" ] && [ -r /etc/ssl/certs/java/cacerts ]; then
     export MAVEN_OPTS="-Djavax.net.ssl.trustStore=/etc/ssl/certs/java/cacerts ${MAVEN_OPTS:-}"
+  fi
+  if [[ " $* " == *' build '* ]] && ! locate_maven; then
+    "$root/tools/maven" || exit
+    use_fetched maven
+  fi
+  # The distribution's package may have been new enough. Without Node.js, a build only lacks the dashboard.
+  if [ -n "$fetch_node" ] && ! locate_node && "$root/tools/node"; then
+    locate_node || true
   fi
 }
 

@@ -215,7 +215,6 @@ run_rest() {
   once guest run_guest 7<&- &
   guest=$!
   run_stage timed 2 "$@"
-  # Not earlier: two Mavens can spoil each other's downloads.
   once checks check_all 7<&- &
   checks=$!
   run_shared "$@"

@@ -39,6 +39,10 @@ jobs:
           java-version: 25
           cache: maven
 
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
+
       # ./dev setup fetches Kubernetes and moto with it.
       - uses: mamba-org/setup-micromamba@v2
         if: matrix.task == 'tests'
@@ -53,6 +57,7 @@ jobs:
           sudo apt-get install -y "linux-modules-extra-$(uname -r)" ||
             echo "::warning::This kernel has no package of extra modules."
 
+      # This also fetches Maven 3.10 if the runner's is older.
       - name: Install the tools
         run: ./dev setup
 

@@ -35,6 +35,11 @@ jobs:
           java-version: 25
           check-latest: true
 
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
+
+      # This also fetches Maven 3.10.
       - run: ./dev release packages
 
       - uses: actions/upload-artifact@v4

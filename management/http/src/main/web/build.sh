@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds the dashboard, only when a source is newer, and only with Node.js:
+# Builds the dashboard, only when a source is newer, and only with Node.js 26:
 # the daemon works without the page, and says what it lacks.
 set -eu
 cd "$(dirname "$0")"
@@ -17,6 +17,14 @@ for tool in node npm; do
     exit 0
   fi
 done
+node_version=$(node --version)
+case $node_version in
+  v2[6-9].* | v[3-9][0-9].*) ;;
+  *)
+    echo "http: the dashboard is left out, because it needs Node.js 26, and this is $node_version: ./dev setup fetches it into .build/node" >&2
+    exit 0
+    ;;
+esac
 is_fresh() { [ -e "$1" ] && [ -z "$(find . -newer "$1" | head -n 1)" ]; }
 
 # The type checker and the browser's driver are for the tests.

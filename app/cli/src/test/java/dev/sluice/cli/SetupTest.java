@@ -164,12 +164,11 @@ class SetupTest {
             run:
               dnf install epel-release dnf-plugins-core
               crb enable
-              dnf module enable nodejs:22
               dnf install --setopt=strict=0 libbpf-devel nodejs
             """);
 
     Files.writeString(release, "ID=\"rhel\"\nID_LIKE=\"fedora\"\nVERSION_ID=\"10.0\"\n");
-    assertThat(shell(advise)).contains("On RHEL, first get", "crb enable").doesNotContain("module");
+    assertThat(shell(advise)).contains("On RHEL, first get", "crb enable");
   }
 
   @Test
@@ -181,6 +180,7 @@ class SetupTest {
 
   @Test
   void anInstalledJdkComesFirstThenTheDistributionsThenCondaForges() throws Exception {
+    installMaven("3.10.0");
     Path source = machine.resolve("jdk-source");
     Files.createSymbolicLink(machine.resolve("tools"), machine.resolve("bin"));
     program("jdk", "#!/bin/sh\necho conda-forge >jdk-source\n");
@@ -207,6 +207,7 @@ class SetupTest {
 
   @Test
   void aTestPackageThatTheDistributionLacksIsLeftOut() throws Exception {
+    installMaven("3.10.0");
     program("apt-get", "#!/bin/sh\n");
     program(
         "apt-cache",
@@ -220,7 +221,7 @@ class SetupTest {
 
   @Test
   void aJdkThatIsNotThePinnedOneIsDiscarded() throws Exception {
-    program("curl", "#!/bin/sh\necho something else >jdk.conda\n");
+    program("curl", "#!/bin/sh\necho something else >package.conda\n");
     assertThat(
             shell(
                 "cd \"${policy%/*}\"; cp -r \"$root/tools\" .;"
@@ -228,6 +229,61 @@ class SetupTest {
         .contains("does not have the pinned SHA-256")
         .endsWith("status 1\n");
     assertThat(names(".build")).isEmpty();
+  }
+
+  @Test
+  void aMavenOrNodeJsThatIsTooOldIsReplacedOnce() throws Exception {
+    Files.createSymbolicLink(machine.resolve("tools"), machine.resolve("bin"));
+    program("npm", "#!/bin/sh\n");
+    String provide =
+        """
+        cd "${policy%/*}"; root=$PWD; locate_jdk() { JAVA_HOME=jdk; }; missing_packages() { :; }
+        provide build dashboard; mvn; node
+        """;
+    installMaven("3.10.0");
+    program("node", "#!/bin/sh\necho v26.0.0\n");
+    assertThat(shell(provide)).isEqualTo("Apache Maven 3.10.0\nv26.0.0\n");
+
+    installMaven("3.9.9");
+    program(
+        "maven",
+        """
+        #!/bin/sh
+        echo fetching; mkdir -p .build/maven/bin
+        sed s/3.9.9/3.10.3/ bin/mvn | install /dev/stdin .build/maven/bin/mvn
+        """);
+    // tools/node and the machine's node are one file here.
+    program(
+        "node",
+        """
+        #!/bin/sh
+        case $0 in
+          */tools/node) echo fetching; install -D bin/node .build/node/bin/node ;;
+          */.build/*) echo v26.10.0 ;;
+          *) echo v20.19.2 ;;
+        esac
+        """);
+    assertThat(shell(provide)).isEqualTo("fetching\nfetching\nApache Maven 3.10.3\nv26.10.0\n");
+    assertThat(shell(provide)).isEqualTo("Apache Maven 3.10.3\nv26.10.0\n");
+  }
+
+  @Test
+  void aMavenThatIsNotThePinnedOneIsRefused() throws Exception {
+    Files.writeString(machine.resolve("jdk"), System.getProperty("java.home"));
+    program("mvn", "#!/bin/sh\necho something else >apache-maven-3.10.3-bin.tar.gz\n");
+    assertThat(
+            shell(
+                """
+                cd "${policy%/*}"; cp -r "$root/tools" .; root=$PWD; JAVA_HOME=$(<jdk)
+                missing_packages() { :; }; (provide build) || echo status $?
+                """))
+        .contains("no Maven 3.10, which the build needs", "does not have the pinned SHA-256")
+        .endsWith("status 1\n");
+    assertThat(names(".build")).containsExactly("maven.log");
+  }
+
+  private void installMaven(String version) throws IOException {
+    program("mvn", "#!/bin/sh\necho Apache Maven " + version + "\n");
   }
 
   private void services(String folder, String... names) throws IOException {

@@ -153,6 +153,8 @@ abstract class SmallCheckout {
     installClang("clang", "14.0.6");
     program("checkout/tools/lint", "#!/bin/sh\n");
     write("checkout/tools/lint-exempt", "");
+    program("checkout/tools/node", "#!/bin/sh\n");
+    write("lib/maven-core-3.10.0.jar", "");
     program("bin/apt-get", "#!/bin/sh\nexit 1\n");
     program("bin/dpkg-query", "#!/bin/sh\necho ii\n");
     program(

@@ -67,7 +67,7 @@ final class DashboardFile {
       if (file == null) {
         return new HttpError(
             404,
-            "this build has no web page, because there was no Node.js when it was made: install"
+            "this build has no web page, because there was no Node.js 26 when it was made: install"
                 + " that, and run './dev build' in the sources; /api/v1/overview has the same facts");
       }
       CACHE.put(name, file);
