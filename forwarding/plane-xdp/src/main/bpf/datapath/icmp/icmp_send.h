@@ -73,7 +73,10 @@ static __always_inline bool icmp_verdict_needs_error(__u32 verdict, __u32 detail
 {
 	if (verdict == VERDICT_TOO_BIG)
 		return detail;
-	return verdict == VERDICT_TTL_EXPIRED || verdict == VERDICT_NO_SERVER ||
+	/* The VIP may be about to move, and a client that is not refused tries again. */
+	if (verdict == VERDICT_NO_SERVER)
+		return !(config.knobs & KNOB_AWAITING_SYNC);
+	return verdict == VERDICT_TTL_EXPIRED ||
 	       (verdict == VERDICT_UNSOLICITED && config.knobs & KNOB_NAT_ICMP_SEND);
 }
 

@@ -3,6 +3,7 @@ package dev.sluice.daemon;
 import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.daemon.forwarding.ClientArrivalReader;
 import dev.sluice.daemon.forwarding.HostAddressReader;
+import dev.sluice.diagnose.symptom.PathProbeSender;
 import dev.sluice.diagnose.symptom.VipAcceptanceProber;
 import dev.sluice.director.Director;
 import dev.sluice.director.event.JournalEvent;
@@ -11,6 +12,7 @@ import dev.sluice.director.port.DirectorInput;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.thread.BackgroundPoll;
 import dev.sluice.lvs.DataPlane;
+import dev.sluice.lvs.symptom.PathProbe;
 import dev.sluice.sync.DirectorSummary;
 import java.net.InetAddress;
 import java.util.Collections;
@@ -63,6 +65,7 @@ final class EffectExecutor {
       case DirectorEffect.ProbeChecks e -> subsystems.checks.probe(e.checks());
       case DirectorEffect.ExpediteChecks e -> subsystems.checks.expedite(e.checks());
       case DirectorEffect.ProbeVips e -> probeVips(e.probes());
+      case DirectorEffect.ProbePaths e -> probePaths(e);
       case DirectorEffect.RetryChecks _ -> subsystems.checks.retryDownChecks();
       // ID 0 means that the director does not wait for these checks to finish.
       case DirectorEffect.Recheck e when e.recheckId() == 0 ->
@@ -169,6 +172,25 @@ final class EffectExecutor {
     } catch (RuntimeException | Error e) {
       // No thread has started, and the director sends no further probe without a result.
       deliver.accept(notSent);
+      throw e;
+    }
+  }
+
+  private void probePaths(DirectorEffect.ProbePaths run) {
+    Set<InetAddress> vips = subsystems.director.view().virtualAddresses();
+    Consumer<List<PathProbe.Result>> deliver =
+        results -> subsystems.director.post(new DirectorInput.PathsProbed(run.id(), results));
+    try {
+      // The runs for several peers overlap.
+      BackgroundPoll.onNewThreads("sluice-paths", 0)
+          .start(
+              System.nanoTime(),
+              () -> PathProbeSender.send(run, vips),
+              List.of(),
+              subsystems.core::execute,
+              deliver);
+    } catch (RuntimeException | Error e) {
+      deliver.accept(List.of());
       throw e;
     }
   }

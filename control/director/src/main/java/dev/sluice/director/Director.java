@@ -104,7 +104,8 @@ public final class Director {
             _ -> parts.pauses().reconcile(),
             parts.vipProber()::reconcile,
             this::choosePrimaries,
-            parts.services()::applyTable,
+            parts.paths()::reconcile,
+            this::applyTable,
             _ -> parts.services().readPlacement(),
             parts.changes()::commitOrRollBack,
             this::protectConnections,
@@ -180,7 +181,12 @@ public final class Director {
       case DirectorInput.ChecksNotRunning checks -> parts.instances().impairments().on(checks);
       case DirectorInput.DatagramRefused refused -> parts.refusedDatagrams().on(refused, now);
       case DirectorInput.HandshakesFailed failed -> parts.pauses().on(failed);
-      case DirectorInput.Probed probed -> parts.pauses().on(probed.report());
+      case DirectorInput.Probed probed -> {
+        parts.pauses().on(probed.report());
+        parts.paths().on(probed.report());
+      }
+      case DirectorInput.PathsProbed probed -> parts.paths().on(probed);
+      case DirectorInput.Clients clients -> parts.paths().on(clients);
       case DirectorInput.Redispatched redispatched -> parts.redispatches().on(redispatched, now);
       case DirectorInput.Rechecked rechecked -> {
         parts.timedHolds().on(rechecked);
@@ -237,6 +243,19 @@ public final class Director {
     }
   }
 
+  /** Refusals must be held back before the plane gets a table without servers. */
+  private void applyTable(ClockReading now) {
+    parts.syncPolicy().holdRefusals(parts.paths().holdsRefusals());
+    parts
+        .services()
+        .applyTable(
+            now,
+            table -> {
+              parts.paths().onTable(table, now);
+              parts.syncPolicy().holdRefusals(parts.paths().holdsRefusals());
+            });
+  }
+
   private void configure(DirectorInput.Configured input, ClockReading now) {
     Configuration next = input.configuration();
     DirectorEnvironment environment = input.environment();
@@ -290,6 +309,7 @@ public final class Director {
     parts.plane().configure(next, parts.sources().planeSpec());
     parts.maglevSync().configure(next);
     parts.instances().configure(next);
+    parts.paths().configure(next);
     parts.announcements().configure(options.services() ? next.announce() : null, inheritedRoutes);
   }
 
@@ -352,6 +372,7 @@ public final class Director {
       parts.maglevSync().tick();
       parts.drift().tick();
       parts.quorums().tick();
+      parts.paths().tick();
     }
   }
 
@@ -469,6 +490,7 @@ public final class Director {
     deadline = Math.min(deadline, parts.siteClients().nextDeadline());
     deadline = Math.min(deadline, parts.dualMaster().nextDeadline());
     deadline = Math.min(deadline, parts.announcements().nextDeadline());
+    deadline = Math.min(deadline, parts.paths().nextDeadline());
     deadline = Math.min(deadline, parts.stopRules().nextDeadline());
     long handoverDeadline =
         Math.min(parts.handover().nextDeadline(), parts.floating().nextDeadline());

@@ -40,6 +40,7 @@ import dev.sluice.director.handover.HandoverContext;
 import dev.sluice.director.handover.PreemptionGuard;
 import dev.sluice.director.handover.ShutdownHandoverRules;
 import dev.sluice.director.handover.TrackedProgramRules;
+import dev.sluice.director.path.PathComparison;
 import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.plane.PlaneState;
 import dev.sluice.director.port.DirectorOptions;
@@ -89,6 +90,7 @@ record DirectorComponents(
     KubernetesRoleCoordinator kubernetes,
     ReadinessEvaluator readiness,
     QuorumTracker quorums,
+    PathComparison paths,
     VrrpController instances,
     ClientArrivalMonitor arrivals,
     GarpRefresher garpRefresher,
@@ -214,6 +216,7 @@ record DirectorComponents(
         kubernetes,
         readiness,
         quorums,
+        new PathComparison(catalog, addresses, plane, peers, seed, out),
         instances,
         arrivals,
         new GarpRefresher(loader, arrivals, peers, instances, out),

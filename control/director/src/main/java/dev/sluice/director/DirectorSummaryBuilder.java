@@ -62,7 +62,8 @@ final class DirectorSummaryBuilder {
         parts.sharedOverrides().published(),
         parts.arrivals().report(),
         parts.primaries().published(),
-        List.copyOf(parts.vipProber().serversWithoutVip().keySet()));
+        List.copyOf(parts.vipProber().serversWithoutVip().keySet()),
+        parts.paths().published());
   }
 
   /**

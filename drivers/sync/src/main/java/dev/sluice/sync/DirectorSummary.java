@@ -43,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  * @param arrivals what the director has seen of the clients of its VRRP addresses
  * @param primaries the servers that have the clients of its services with a primary
  * @param serversWithoutVip the servers that it has paused because they do not accept the VIP
+ * @param paths its part in comparisons of probes; null if it takes none
  */
 public record DirectorSummary(
     String name,
@@ -62,7 +63,8 @@ public record DirectorSummary(
     @Nullable SharedChangesReport changes,
     ClientArrivalReport arrivals,
     List<PrimaryChoice> primaries,
-    List<ServerWithoutVip> serversWithoutVip) {
+    List<ServerWithoutVip> serversWithoutVip,
+    @Nullable PathReport paths) {
   /** The maximum number of {@code maglev} digests in a summary. */
   public static final int MAX_TABLES = 1 << 14;
 

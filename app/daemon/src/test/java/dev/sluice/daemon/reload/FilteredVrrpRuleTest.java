@@ -92,7 +92,8 @@ class FilteredVrrpRuleTest {
             null,
             ClientArrivalReport.NONE,
             List.of(),
-            List.of());
+            List.of(),
+            null);
     return Objects.toString(
         FilteredVrrpRule.refusalOnMaster(
             parse(SYNC + INSTANCE), Set.of("web"), List.of(peer), parse(OTHER_PORT), "reload"),

@@ -11,6 +11,7 @@ import dev.sluice.linux.ThreadBuffers;
 import dev.sluice.linux.socket.SocketFilter.Instruction;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
+import java.util.function.IntConsumer;
 
 /**
  * A packet socket (packet(7)) that captures the incoming packets of one IP protocol on all devices,
@@ -59,6 +60,25 @@ public final class IncomingPacketSocket implements AutoCloseable {
    */
   public static IncomingPacketSocket open(RawIpSocket.Family family, int protocol) {
     boolean v4 = family == RawIpSocket.Family.IPV4;
+    List<Instruction> program =
+        List.of(
+            new Instruction(LOAD_BYTE, 0, 0, IP_HEADER + (v4 ? PROTOCOL4 : PROTOCOL6)),
+            new Instruction(JUMP_EQUAL, 1, 0, protocol),
+            new Instruction(RETURN, 0, 0, 0),
+            new Instruction(RETURN, 0, 0, ACCEPT_WHOLE_PACKET));
+    return open(v4, fd -> SocketFilter.attach(fd, program, "packet socket"));
+  }
+
+  /**
+   * Opens a socket for the packets that pass a filter. With IPv6, the filter's offsets count from
+   * the start of the IP header.
+   */
+  public static IncomingPacketSocket open(RawIpSocket.Family family, SocketFilter filter) {
+    boolean v4 = family == RawIpSocket.Family.IPV4;
+    return open(v4, fd -> filter.attach(fd, v4, "packet socket"));
+  }
+
+  private static IncomingPacketSocket open(boolean v4, IntConsumer attachFilter) {
     var socket =
         new IncomingPacketSocket(
             SocketSyscalls.open(
@@ -68,14 +88,7 @@ public final class IncomingPacketSocket implements AutoCloseable {
                 "open a packet socket (needs CAP_NET_RAW)"));
     try {
       // Attach the filter before binding, or packets of other protocols would be queued first.
-      SocketFilter.attach(
-          socket.fd,
-          List.of(
-              new Instruction(LOAD_BYTE, 0, 0, IP_HEADER + (v4 ? PROTOCOL4 : PROTOCOL6)),
-              new Instruction(JUMP_EQUAL, 1, 0, protocol),
-              new Instruction(RETURN, 0, 0, 0),
-              new Instruction(RETURN, 0, 0, ACCEPT_WHOLE_PACKET)),
-          "packet socket");
+      attachFilter.accept(socket.fd);
       int length = Sockaddr.packet(ThreadBuffers.current().address, 0, v4 ? IPV4 : IPV6);
       SocketSyscalls.check(
           SocketSyscalls.bind(socket.fd, length), "bind", "listen to what arrives");

@@ -26,6 +26,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -421,8 +422,10 @@ public final class ServiceReconciler {
   /**
    * Gives the data plane a new table if one is needed. A table for changes in the pools' health
    * waits until the backoff is over.
+   *
+   * @param before gets the table, and may emit effects that must precede it
    */
-  public void applyTable(ClockReading now) {
+  public void applyTable(ClockReading now, Consumer<ServiceTable> before) {
     boolean rolesChanged = seenRoleChanges != addresses.roleChanges();
     boolean backoffOver = now.nanos() >= backoffUntilNanos;
     boolean changed = backoffOver && seenTableVersion != catalog.tableVersion();
@@ -438,6 +441,7 @@ public final class ServiceReconciler {
       if (table != null && (tableDirty || changed || !table.equals(activeTable))) {
         activeTable = table;
         tableStartNanos = now.nanos();
+        before.accept(table);
         out.add(new DirectorEffect.ApplyTable(table));
       }
       tableDirty = false;

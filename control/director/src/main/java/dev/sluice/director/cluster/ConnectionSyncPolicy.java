@@ -60,6 +60,8 @@ public final class ConnectionSyncPolicy {
   private boolean shared;
 
   private boolean isAssistingPeerHandover;
+  private boolean awaitsConnections;
+  private boolean holdsRefusals;
 
   public ConnectionSyncPolicy(
       VipOwnershipTable addresses,
@@ -105,22 +107,35 @@ public final class ConnectionSyncPolicy {
                 maglevSync.exemptServices(),
                 shared,
                 !loader.isWanted())));
-    // If armed, the VRRP thread suppresses resets by itself when it wins against a live master. If
-    // held, they are suppressed right now.
-    boolean armed = !peers.syncWait().isZero();
-    boolean held =
+    awaitsConnections =
         checkingServers
             || (peers.isSyncRunning()
                 && (handoverActive || dualMaster.isAwaitingLoserConnections()));
-    out.addIfChanged(
-        new DirectorEffect.HoldResets(
-            new TcpResetSuppression(held, armed, dualMaster.dualMasterCount())));
-    assert held || !isAssistingPeerHandover
+    emitHold();
+    assert awaitsConnections || !isAssistingPeerHandover
         : "a director that reports itself prepared resets no unknown connection";
     assert handoverActive
             || !dualMaster.lostAddresses().isEmpty()
             || excludedServices.size() == remoteServices.size()
         : "the connections of another director's services are sent only during a move";
+  }
+
+  /** Sets whether clients are not to be refused for now, which a hold of resets includes. */
+  public void holdRefusals(boolean next) {
+    if (next != holdsRefusals) {
+      holdsRefusals = next;
+      emitHold();
+    }
+  }
+
+  private void emitHold() {
+    // If armed, the VRRP thread suppresses resets by itself when it wins against a live master. If
+    // held, they are suppressed right now.
+    boolean armed = !peers.syncWait().isZero();
+    out.addIfChanged(
+        new DirectorEffect.HoldResets(
+            new TcpResetSuppression(
+                awaitsConnections || holdsRefusals, armed, dualMaster.dualMasterCount())));
   }
 
   private void updateExcludedServices(boolean handoverActive) {

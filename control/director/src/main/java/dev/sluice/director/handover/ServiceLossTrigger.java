@@ -17,10 +17,11 @@ import org.jspecify.annotations.Nullable;
  * its VIPs to a backup. The master fails its clients if it cannot forward an address, or has lost a
  * quorum of healthy servers ({@code track_quorum}) that a peer still has.
  *
- * <p>A lost quorum counts at once, and a forwarding fault after a grace period. In an
- * <em>attempt</em>, {@link StepDownPolicy} asks the backups for their health reports and evaluates
- * them. The trigger remembers which backups an attempt has evaluated, and skips each of them until
- * the retry interval has passed. {@link StepDownPolicy} owns it and calls it on the core thread.
+ * <p>What a comparison with a peer has proved counts at once, such as a lost quorum, and any other
+ * forwarding fault after a grace period. In an <em>attempt</em>, {@link StepDownPolicy} asks the
+ * backups for their health reports and evaluates them. The trigger remembers which backups an
+ * attempt has evaluated, and skips each of them until the retry interval has passed. {@link
+ * StepDownPolicy} owns it and calls it on the core thread.
  */
 final class ServiceLossTrigger {
   private final ConditionTimer timer = new ConditionTimer();
@@ -45,10 +46,9 @@ final class ServiceLossTrigger {
     }
   }
 
-  void update(boolean quorumLost, boolean cannotForward, ClockReading now) {
+  void update(boolean proved, boolean cannotForward, ClockReading now) {
     timer.update(
-        quorumLost || cannotForward,
-        now.nanos() + (quorumLost ? 0 : StepDownPolicy.GRACE_PERIOD_NANOS));
+        proved || cannotForward, now.nanos() + (proved ? 0 : StepDownPolicy.GRACE_PERIOD_NANOS));
   }
 
   /**

@@ -81,7 +81,8 @@ final class StepDownPolicy {
     boolean quorumLost = context.instances().quorums().hasPeerWithQuorum();
     boolean cannotForward = context.instances().isAnyIneligible();
     boolean forwardingFault = !context.readiness().unforwardedAddresses().isEmpty();
-    serviceLoss.update(quorumLost, cannotForward, now);
+    serviceLoss.update(
+        quorumLost || (cannotForward && context.readiness().hasProvedFault()), cannotForward, now);
     comparison.update(
         forwardingFault,
         context.revisions().wasFoundOutdated(),

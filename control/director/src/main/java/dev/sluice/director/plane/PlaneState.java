@@ -66,6 +66,11 @@ public final class PlaneState {
   private @Nullable Diagnosis loadFailure;
   private Map<VirtualServer.Key, HostFault> hostFaults = Map.of();
   private boolean hasFatalHostFault;
+
+  /** The faults that a comparison with a peer has proved, of a VIP's network or of a service. */
+  private Map<InetAddress, Diagnosis> networkFaults = Map.of();
+
+  private Map<VirtualServer.Key, Diagnosis> pathFaults = Map.of();
   private long version;
   private long changesAwaitingGrowth;
 
@@ -180,6 +185,31 @@ public final class PlaneState {
     }
   }
 
+  /** Records the faults that a comparison with a peer has proved. They count as host faults. */
+  public void setPathFaults(
+      Map<InetAddress, Diagnosis> networks, Map<VirtualServer.Key, Diagnosis> services) {
+    if (!networkFaults.equals(networks) || !pathFaults.equals(services)) {
+      networkFaults = networks;
+      pathFaults = services;
+      version++;
+    }
+  }
+
+  /** Returns whether a comparison with a peer has proved any fault. */
+  public boolean hasPathFault() {
+    return !networkFaults.isEmpty() || !pathFaults.isEmpty();
+  }
+
+  /** Returns the proved faults of the VIPs' networks, which also concern VIPs without services. */
+  public Map<InetAddress, Diagnosis> networkFaults() {
+    return networkFaults;
+  }
+
+  /** Returns the proved fault of a service or of its network, or null if there is none. */
+  public @Nullable Diagnosis pathFault(VirtualServer.Key service) {
+    return networkFaults.getOrDefault(service.address(), pathFaults.get(service));
+  }
+
   /**
    * Writes to the journal when attaching to an interface that clients need fails, and again when it
    * succeeds. Each failure is reported once.
@@ -224,7 +254,11 @@ public final class PlaneState {
 
   /** Returns whether the data plane is open and nothing keeps any service from being forwarded. */
   public boolean forwardsAll() {
-    return loader.isOpen() && faults.isEmpty() && refusedInterfaces.isEmpty() && !hasFatalHostFault;
+    return loader.isOpen()
+        && faults.isEmpty()
+        && refusedInterfaces.isEmpty()
+        && !hasFatalHostFault
+        && !hasPathFault();
   }
 
   /**
@@ -291,7 +325,7 @@ public final class PlaneState {
   /** Returns the host fault that would make a service's clients fail, or null if there is none. */
   public @Nullable Diagnosis fatalHostFault(VirtualServer.Key service) {
     HostFault fault = hostFaults.get(service);
-    return fault != null && fault.kind().failsClients() ? fault.diagnosis() : null;
+    return fault != null && fault.kind().failsClients() ? fault.diagnosis() : pathFault(service);
   }
 
   /**

@@ -20,12 +20,14 @@ import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.override.RuntimeOverrides;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.symptom.PathProbe;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SharedChange;
 import dev.sluice.sync.SiteDrainCommands;
 import dev.sluice.vrrp.PlaneDependency;
 import dev.sluice.vrrp.VrrpTakeoverHolds;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -142,6 +144,30 @@ public sealed interface DirectorEffect {
    * follows.
    */
   record ProbeVips(List<VipProbe> probes) implements DirectorEffect {}
+
+  /**
+   * Sends the packets of path probes. {@link DirectorInput.PathsProbed} follows after {@link
+   * #DURATION}.
+   *
+   * @param id the ID of the run, which is the same on both directors
+   * @param asks whether this director has asked for the run
+   */
+  record ProbePaths(long id, boolean asks, List<Task> tasks) implements DirectorEffect {
+    public static final Duration DURATION = Duration.ofMillis(400);
+
+    /**
+     * One probe.
+     *
+     * @param device the VIP's interface; empty for that of the default route, and null if unknown
+     * @param addresses the neighbors to ask, if they are known, or the source of the SYNs
+     * @param servers the servers that get the SYNs
+     */
+    public record Task(
+        PathProbe probe,
+        @Nullable String device,
+        List<InetAddress> addresses,
+        List<ServiceTable.Real> servers) {}
+  }
 
   /** Runs all checks that are down again at once. */
   record RetryChecks() implements DirectorEffect {}

@@ -21,6 +21,7 @@ import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.symptom.PathProbe;
 import dev.sluice.lvs.symptom.ServerWithoutVip;
 import dev.sluice.sync.DrainedServerUsage;
 import dev.sluice.sync.SiteDrainCommands;
@@ -377,6 +378,18 @@ public sealed interface DirectorInput {
 
   /** The results of {@link DirectorEffect.ProbeVips}, in the order of its probes. */
   record VipsProbed(List<VipProbe.Result> results) implements DirectorInput {}
+
+  /** The results of the {@link DirectorEffect.ProbePaths} with this ID, one for each probe. */
+  record PathsProbed(long id, List<PathProbe.Result> results) implements DirectorInput {}
+
+  /**
+   * The services that have had new clients in the last second. This input comes once a second.
+   *
+   * @param served those with a client that was served, or whose outcome cannot be seen
+   * @param unserved the others
+   */
+  record Clients(Set<VirtualServer.Key> served, Set<VirtualServer.Key> unserved)
+      implements DirectorInput {}
 
   /** An update from a check that {@link DirectorEffect.ProbeChecks} triggered. */
   record Probed(ProbeReport report) implements DirectorInput {}

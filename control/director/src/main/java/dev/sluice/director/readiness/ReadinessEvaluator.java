@@ -186,8 +186,18 @@ public final class ReadinessEvaluator {
   private List<ReadinessHoldStatus> holdsOf(
       InetAddress address, List<VipReadinessConditions.Service> addressServices) {
     boolean announced = addresses.owners().announced().contains(address);
+    // The class is the last one, because the peers that would get the clients may fail as well.
+    List<ReadinessHoldStatus> provedFault =
+        Stream.concat(
+                Stream.ofNullable(plane.networkFaults().get(address)),
+                addressServices.stream().flatMap(s -> Stream.ofNullable(plane.pathFault(s.key()))))
+            .limit(1)
+            .map(fault ->
+                new AnnounceCondition("path", Effect.EXHAUSTED, fault.fact(), fault.remedy()))
+            .map(condition -> new ReadinessHoldStatus(ReadinessHold.MACHINE, condition))
+            .toList();
     if (addressServices.isEmpty() && !announced) {
-      return List.of();
+      return provedFault;
     }
     // The placement lists the interfaces to which the data plane is attached. It is null if there
     // is no data plane.
@@ -216,7 +226,9 @@ public final class ReadinessEvaluator {
         new ReadinessHoldStatus(
             ReadinessHold.TABLE,
             VipReadinessConditions.table(addressServices, plane.tableRejection(), names)));
+    all.addAll(provedFault);
     addressServices.stream()
+        .filter(_ -> provedFault.isEmpty())
         .flatMap(service -> Stream.ofNullable(plane.fatalHostFault(service.key())))
         .findFirst()
         .map(reason ->
@@ -352,6 +364,8 @@ public final class ReadinessEvaluator {
                   .flatMap(service -> Stream.ofNullable(faults.get(service.key())))
                   .min(Comparator.comparing(HostFault::kind))
                   .filter(HostFault::isGateway)
+                  .filter(
+                      _ -> addressServices.stream().allMatch(s -> plane.pathFault(s.key()) == null))
                   .ifPresent(fault -> found.put(address, fault.diagnosis())));
       found
           .keySet()
@@ -399,13 +413,13 @@ public final class ReadinessEvaluator {
   public VrrpTakeoverHolds vrrpHolds() {
     Diagnosis failure = loader.failure();
 
-    // With --plane none, another program may do the forwarding, so only Kubernetes can make an
+    // With --plane none, another program may do the forwarding, so the plane makes no
     // address ineligible.
     return new VrrpTakeoverHolds(
             loader.trackerReading(),
             failure == null ? "" : failure.fact(),
             timedHolds.preemptionDelay(),
-            loader.isWanted() ? ineligibleAddresses() : kubernetes.ineligibleAddresses())
+            loader.isWanted() ? ineligibleAddresses() : ineligibleWithoutPlane())
         .withSharesConnections(timedHolds.waitsForPeers());
   }
 
@@ -426,6 +440,17 @@ public final class ReadinessEvaluator {
     Map<InetAddress, String> ineligible = new HashMap<>(unforwardedAddresses());
     ineligible.keySet().removeAll(sharedFaults);
     return ineligible;
+  }
+
+  private Map<InetAddress, String> ineligibleWithoutPlane() {
+    Map<InetAddress, String> ineligible = new HashMap<>(kubernetes.ineligibleAddresses());
+    plane.networkFaults().forEach((address, fault) -> ineligible.put(address, fault.fact()));
+    return ineligible;
+  }
+
+  /** Returns whether a comparison with a peer has proved a fault, which needs no grace period. */
+  public boolean hasProvedFault() {
+    return plane.hasPathFault();
   }
 
   /** Returns whether any peer reports what it can forward. */

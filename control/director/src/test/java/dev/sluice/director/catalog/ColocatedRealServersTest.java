@@ -169,7 +169,8 @@ class ColocatedRealServersTest {
             null,
             ClientArrivalReport.NONE,
             List.of(),
-            List.of());
+            List.of(),
+            null);
     var way = new Direction(Stage.IN_STEP, "", 0, Duration.ZERO);
     director.hear(SamplePeers.peer(peer, true, way, way, 0, 0, summary));
 

@@ -154,7 +154,8 @@ class KubernetesServiceSourceTest {
                 null,
                 ClientArrivalReport.NONE,
                 List.of(),
-                List.of())));
+                List.of(),
+                null)));
   }
 
   @Test

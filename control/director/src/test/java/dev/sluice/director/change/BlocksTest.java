@@ -329,7 +329,8 @@ class BlocksTest {
                 changes,
                 ClientArrivalReport.NONE,
                 List.of(),
-                List.of())));
+                List.of(),
+                null)));
   }
 
   @Test

@@ -268,7 +268,8 @@ class SharedOverridesTest {
                 sent,
                 ClientArrivalReport.NONE,
                 List.of(),
-                List.of())));
+                List.of(),
+                null)));
     assertThat(b.view().overrides().all()).isEmpty();
     assertThat(b.warnings(ProblemCode.CHANGE_REFUSED))
         .as("two of the six are of one server")

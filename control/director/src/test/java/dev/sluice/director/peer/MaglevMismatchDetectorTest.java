@@ -130,7 +130,8 @@ class MaglevMismatchDetectorTest {
             null,
             ClientArrivalReport.NONE,
             List.of(),
-            List.of());
+            List.of(),
+            null);
     return List.of(SamplePeers.peer(PEER, true, way, way, 0, 0, summary));
   }
 

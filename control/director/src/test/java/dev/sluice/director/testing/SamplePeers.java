@@ -38,7 +38,8 @@ public final class SamplePeers {
         null,
         ClientArrivalReport.NONE,
         List.of(),
-        List.of());
+        List.of(),
+        null);
   }
 
   /** A peer that is not absent, has no port clashes, and whose clock agrees with the local one. */

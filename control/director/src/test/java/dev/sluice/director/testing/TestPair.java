@@ -85,7 +85,8 @@ public final class TestPair {
         null,
         ClientArrivalReport.NONE,
         List.of(),
-        List.of());
+        List.of(),
+        null);
   }
 
   /** Whether {@link #a} is MASTER. */

@@ -28,6 +28,7 @@ final class EffectHistory {
           DirectorEffect.ReadAddresses _,
           DirectorEffect.ReadArrivals _,
           DirectorEffect.ProbeVips _,
+          DirectorEffect.ProbePaths _,
           DirectorEffect.FindUnusable _ ->
           true;
       case DirectorEffect _ -> effect.equals(last.put(effect.getClass(), effect));

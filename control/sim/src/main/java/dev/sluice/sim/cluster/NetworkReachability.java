@@ -39,6 +39,16 @@ public interface NetworkReachability {
    */
   boolean reachesServer(SimulatedHost from, InetAddress server);
 
+  /** Returns whether the gateway of the VIPs' network responds to this host. */
+  default boolean reachesGateway(SimulatedHost from) {
+    return true;
+  }
+
+  /** Returns whether the switch passes the packets that this host forwards for others. */
+  default boolean passesForeignSources(SimulatedHost from) {
+    return true;
+  }
+
   /** Returns whether a reachable server passes its health checks. */
   default boolean isHealthy(InetAddress server) {
     return true;

@@ -28,7 +28,8 @@ public final class SimulatedCluster {
 
   final SimulatedDelaysAndLoss physics;
   final ClusterObserver observer;
-  private final NetworkReachability reachability;
+  final NetworkReachability reachability;
+  final SimulatedPathProbes paths = new SimulatedPathProbes(this);
   private final SplittableRandom networkRandom;
   private final SplittableRandom syncRecordRandom;
   private final List<SimulatedHost> hosts;

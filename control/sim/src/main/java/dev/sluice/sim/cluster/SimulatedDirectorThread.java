@@ -307,6 +307,7 @@ final class SimulatedDirectorThread {
           deliverResult(new DirectorInput.LocalAddresses(host.kernel.addresses()));
       case DirectorEffect.ReadArrivals e -> deliverResult(readArrivals(e));
       case DirectorEffect.ProbeVips e -> probeVips(e.probes());
+      case DirectorEffect.ProbePaths e -> host.cluster.paths.probe(host, e, this::send);
       case DirectorEffect.RunChecks e -> daemon.checks.apply(e.targets());
       case DirectorEffect.ProbeChecks e ->
           daemon.checks.forEachCheck(e.checks(), CheckScheduler::probe);

@@ -7,6 +7,7 @@ import dev.sluice.api.override.PeerResult;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.port.DirectorEffect;
@@ -22,6 +23,7 @@ import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -68,6 +70,9 @@ public final class SimulatedHost {
   /** The addresses for which clients' packets have arrived since the daemon last looked. */
   final Set<InetAddress> arrivals = new HashSet<>();
 
+  /** Whether each service has served a new client since the daemon last looked. */
+  private final Map<VirtualServer.Key, Boolean> newClients = new LinkedHashMap<>();
+
   boolean syncIsSlow;
   boolean refusesSyncedConnections;
   boolean mayHandOver = true;
@@ -88,6 +93,19 @@ public final class SimulatedHost {
   /** Records that a client's packet for this address has reached the host. */
   public void onClientPacket(InetAddress address) {
     arrivals.add(address);
+  }
+
+  /** Records that a new client of a service has reached the host, or has been served by it. */
+  public void onNewClient(VirtualServer.Key service, boolean served) {
+    newClients.merge(service, served, Boolean::logicalOr);
+  }
+
+  DirectorInput.Clients takeClients() {
+    var clients = new DirectorInput.Clients(new LinkedHashSet<>(), new LinkedHashSet<>());
+    newClients.forEach(
+        (service, served) -> (served ? clients.served() : clients.unserved()).add(service));
+    newClients.clear();
+    return clients;
   }
 
   /** Powers the host on, without starting a daemon. */

@@ -90,6 +90,7 @@ final class SimulatedPlaneAdapter {
           if (daemon != null && daemon.director == director) {
             if (!director.thread.isStalled()) {
               get().tick();
+              director.send(host.takeClients());
               if (ipForwarding != host.ipForwarding()) {
                 ipForwarding = host.ipForwarding();
                 director.thread.run(() -> reportHostFaults(get().table()));

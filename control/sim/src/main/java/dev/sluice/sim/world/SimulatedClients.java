@@ -156,6 +156,9 @@ public abstract sealed class SimulatedClients implements SimulationWatcher
         connection.server == null
             ? TcpSegmentKind.SYN
             : world.now() >= connection.closesAt ? TcpSegmentKind.FIN : TcpSegmentKind.DATA;
+    if (segment == TcpSegmentKind.SYN) {
+      via.onNewClient(connection.service(), false);
+    }
     connection.closing = segment == TcpSegmentKind.FIN;
     deliver(connection, via, segment, connection.send(via, segment));
   }
@@ -264,6 +267,7 @@ public abstract sealed class SimulatedClients implements SimulationWatcher
       ServiceTable.RealKey server,
       TcpSegmentKind segment) {
     if (!server.equals(connection.server)) {
+      via.onNewClient(connection.service(), true);
       connection.server = server;
       connection.openedAt = world.now();
     } else {

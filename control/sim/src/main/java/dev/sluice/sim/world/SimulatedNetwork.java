@@ -150,6 +150,11 @@ public final class SimulatedNetwork implements NetworkReachability {
     return scenario.responseNanos();
   }
 
+  @Override
+  public boolean reachesGateway(SimulatedHost from) {
+    return reachesGateway(SERVERS, from);
+  }
+
   /** Returns whether a gateway and a host can reach each other. */
   public boolean reachesGateway(int gateway, SimulatedHost host) {
     for (Fault fault : active) {

@@ -36,6 +36,7 @@ final class DirectorSummaryReader {
   private final Set<InetAddress> announced = new HashSet<>();
   private final List<DirectorSummary.MaglevSummary> tables = new ArrayList<>();
   private final Map<String, SiteDrainCommands.Command> siteCommands = new HashMap<>();
+  final PathFrames paths = new PathFrames();
   private final List<PrimaryChoice> primaries = new ArrayList<>();
   private final List<ServerWithoutVip> serversWithoutVip = new ArrayList<>();
   private @Nullable String site;
@@ -254,6 +255,7 @@ final class DirectorSummaryReader {
                 changes,
                 arrivals.result(),
                 primaries,
-                serversWithoutVip));
+                serversWithoutVip,
+                paths.result()));
   }
 }

@@ -215,6 +215,10 @@ public final class FrameReader {
         pendingSummary().drainStatus.read(type, body);
         yield null;
       }
+      case PathFrames.RESULT, PathFrames.LIST -> {
+        pendingSummary().paths.read(type, body);
+        yield null;
+      }
       case ServerWithoutVipFrame.TYPE -> {
         pendingSummary().readServerWithoutVip(body);
         yield null;

@@ -155,6 +155,7 @@ public final class FrameWriter {
     ServerUsageFrames.write(director.serverUsage(), this);
     DrainStatusFrames.write(director.drainStatus(), this);
     ClientArrivalFrames.write(director.arrivals(), this);
+    PathFrames.write(director.paths(), this);
     for (ServerWithoutVip server : director.serversWithoutVip()) {
       ServerWithoutVipFrame.write(server, this);
     }

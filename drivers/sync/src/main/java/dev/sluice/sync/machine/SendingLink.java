@@ -130,8 +130,9 @@ public final class SendingLink {
   }
 
   /**
-   * Returns whether runtime overrides or traffic messages are waiting to be sent. An operator's
-   * command is waiting for them, so they must not be delayed until the next scan.
+   * Returns whether runtime overrides, probes or traffic messages are waiting to be sent. An
+   * operator's command or failing clients wait for them, so they must not be delayed until the next
+   * scan.
    */
   public boolean hasUrgentChanges() {
     if (traffic != null && traffic.isUrgent()) {
@@ -140,7 +141,8 @@ public final class SendingLink {
     DirectorSummary current = host.summary();
     return sentSummary != null
         && current != null
-        && !Objects.equals(sentSummary.changes(), current.changes());
+        && !(Objects.equals(sentSummary.changes(), current.changes())
+            && Objects.equals(sentSummary.paths(), current.paths()));
   }
 
   /**

@@ -57,7 +57,8 @@ class ChangeFramesTest {
                 changes,
                 ClientArrivalReport.NONE,
                 List.of(),
-                List.of())));
+                List.of(),
+                null)));
     writer.write(sent.getLast());
     writer.flush();
     return bytes.size() - before;

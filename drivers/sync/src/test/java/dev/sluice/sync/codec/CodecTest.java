@@ -281,7 +281,8 @@ class CodecTest {
                 null,
                 ClientArrivalReport.NONE,
                 List.of(),
-                List.of())));
+                List.of(),
+                null)));
   }
 
   @Test
@@ -312,7 +313,8 @@ class CodecTest {
                 List.of(
                     new ServerWithoutVip(
                         new VirtualServer.Key(address("192.0.2.10"), 80, Protocol.TCP),
-                        address("192.0.2.22"))))));
+                        address("192.0.2.22"))),
+                null)));
   }
 
   @Test
@@ -339,7 +341,8 @@ class CodecTest {
                 null,
                 new ClientArrivalReport(true, List.of(stray)),
                 List.of(),
-                List.of())));
+                List.of(),
+                null)));
   }
 
   @Test
@@ -418,7 +421,8 @@ class CodecTest {
                 null,
                 ClientArrivalReport.NONE,
                 List.of(),
-                List.of())));
+                List.of(),
+                null)));
     // What is announced, and the tables, come first, in frames that earlier releases pass over.
     same(
         "00000005 0d c0000264"
@@ -443,7 +447,8 @@ class CodecTest {
                 null,
                 ClientArrivalReport.NONE,
                 List.of(),
-                List.of())));
+                List.of(),
+                null)));
     // So do the site, and the orders about sites.
     same(
         "00000002 0f 6e" + "0000000b 10 0000000000000007 01 73" + "00000005 0b 00 0000 61",
@@ -466,7 +471,8 @@ class CodecTest {
                 null,
                 ClientArrivalReport.NONE,
                 List.of(),
-                List.of())));
+                List.of(),
+                null)));
   }
 
   private static InetAddress address(String text) {

@@ -52,7 +52,8 @@ class HealthCodecTest {
             null,
             ClientArrivalReport.NONE,
             List.of(),
-            List.of()));
+            List.of(),
+            null));
   }
 
   @Test

@@ -80,7 +80,8 @@ class ReportCodecTest {
             null,
             ClientArrivalReport.NONE,
             List.of(),
-            List.of()));
+            List.of(),
+            null));
   }
 
   private static List<SyncMessage> read(byte[] bytes) throws IOException {

@@ -166,7 +166,8 @@ final class Samples {
         null,
         ClientArrivalReport.NONE,
         List.of(),
-        List.of());
+        List.of(),
+        null);
   }
 
   /** A report without problem codes, Kubernetes state, file digests or revision. */

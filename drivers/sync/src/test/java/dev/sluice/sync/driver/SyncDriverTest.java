@@ -154,7 +154,8 @@ class SyncDriverTest {
               null,
               ClientArrivalReport.NONE,
               List.of(),
-              List.of());
+              List.of(),
+              null);
       two.driver.publishSummary(summary);
       until("the summary", () -> summary.equals(one.peer().summary()));
     }
@@ -239,7 +240,8 @@ class SyncDriverTest {
         null,
         ClientArrivalReport.NONE,
         List.of(),
-        List.of());
+        List.of(),
+        null);
   }
 
   @Test

@@ -34,11 +34,6 @@ import org.jspecify.annotations.Nullable;
  * thread.
  */
 final class HostFaultScanner {
-  /** Unassigned addresses, whose route is the default route. Nothing is sent to them. */
-  private static final InetAddress ANY_IPV4 = InetAddress.ofLiteral("192.88.99.254");
-
-  private static final InetAddress ANY_IPV6 = InetAddress.ofLiteral("2000::1");
-
   /**
    * Spare capacity in the route cache, for local addresses and for servers that have been removed.
    */
@@ -234,7 +229,7 @@ final class HostFaultScanner {
     }
 
     private void checkDefaultRoute(VirtualServer.Key service) {
-      InetAddress any = service.ipv6() ? ANY_IPV6 : ANY_IPV4;
+      InetAddress any = NextHop.anyAddress(service.ipv6());
       NextHop hop = defaults.computeIfAbsent(service.ipv6(), _ -> routes.cached(any, kernel));
       hops.add(hop);
       if (!dead.contains(hop)) {

@@ -23,4 +23,9 @@ public sealed interface NextHop {
    * The next hop depends on the VRRP state, or the route is of a kind that allows no conclusion.
    */
   record Unknown() implements NextHop {}
+
+  /** Returns an unassigned address, whose route is the default route. Nothing is sent to it. */
+  static InetAddress anyAddress(boolean ipv6) {
+    return InetAddress.ofLiteral(ipv6 ? "2000::1" : "192.88.99.254");
+  }
 }

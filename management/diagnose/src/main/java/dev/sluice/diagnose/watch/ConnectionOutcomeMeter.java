@@ -5,6 +5,7 @@ import dev.sluice.api.status.TrafficReport;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.ServiceNameLookup;
+import dev.sluice.director.port.DirectorInput;
 import dev.sluice.lvs.ConnectionAttempts;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable;
@@ -12,6 +13,7 @@ import dev.sluice.lvs.symptom.Symptom;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -172,6 +174,21 @@ public final class ConnectionOutcomeMeter {
   public ClientCounts recent(VirtualServer.Key service, int length) {
     ServiceOutcomeHistory traffic = active.get(service);
     return traffic == null ? ClientCounts.NONE : traffic.sum(firstSecond(length), seconds);
+  }
+
+  /** Returns which services have served a client in the last second, and which have only tried. */
+  DirectorInput.Clients lastSecond() {
+    Set<VirtualServer.Key> served = new HashSet<>();
+    Set<VirtualServer.Key> unserved = new HashSet<>();
+    active.forEach((service, traffic) -> {
+      ClientCounts counts = traffic.sum(seconds, seconds);
+      if (counts.served() + counts.unverified() > 0) {
+        served.add(service);
+      } else if (traffic.hasUndecided() || counts.failed() > counts.denied() + counts.limit()) {
+        unserved.add(service);
+      }
+    });
+    return new DirectorInput.Clients(served, unserved);
   }
 
   private long firstSecond(int length) {

@@ -128,6 +128,7 @@ public final class ServiceDiagnostics {
   public void tick(@Nullable DataPlane plane) {
     long now = System.nanoTime();
     traffic.sample(plane, view.activeTable());
+    director.accept(traffic.lastSecond());
     vips = view.virtualAddresses();
     links.tick(view.activeTable(), adverts.senders(), now);
     probeTunnels(now);

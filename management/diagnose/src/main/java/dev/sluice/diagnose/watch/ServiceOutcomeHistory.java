@@ -118,6 +118,10 @@ final class ServiceOutcomeHistory {
     return Stream.of(verdicts).mapToLong(verdict -> drops.getOrDefault(verdict.label(), 0L)).sum();
   }
 
+  boolean hasUndecided() {
+    return undecided > 0;
+  }
+
   OutcomeVisibility visibility() {
     return visibility;
   }

@@ -264,7 +264,8 @@ class PeerReportsTest {
                 null,
                 ClientArrivalReport.NONE,
                 List.of(),
-                List.of())));
+                List.of(),
+                null)));
   }
 
   @Test

@@ -1,0 +1,326 @@
+package dev.sluice.director.path;
+
+import dev.sluice.check.ProbeReport;
+import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.address.VipOwnershipTable;
+import dev.sluice.director.catalog.ServiceCatalog;
+import dev.sluice.director.cluster.PeerServingAbility;
+import dev.sluice.director.cluster.PeerTracker;
+import dev.sluice.director.path.ProbeTrial.Stage;
+import dev.sluice.director.plane.PlaneState;
+import dev.sluice.director.port.ClockReading;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.EffectOutbox;
+import dev.sluice.linux.Diagnosis;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.lvs.symptom.PathProbe;
+import dev.sluice.lvs.symptom.PathProbe.Kind;
+import dev.sluice.lvs.symptom.PathProbe.Outcome;
+import dev.sluice.lvs.symptom.PathProbe.Result;
+import dev.sluice.sync.PathReport;
+import dev.sluice.sync.PathReport.Round;
+import dev.sluice.sync.SyncSnapshot.Peer;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares suspect probes with a peer, in <em>rounds</em>. This director publishes a request, both
+ * run its probes at once, and the peer publishes its results. A probe that keeps failing here and
+ * passing there is a fault of this director, which {@link PlaneState} gets.
+ */
+public final class PathComparison {
+  /** A later report may describe another state of the network than this director's probes. */
+  private static final long ROUND_TIMEOUT_NANOS = 3 * ClockReading.SECOND / 2;
+
+  private final ServiceCatalog catalog;
+  private final PlaneState plane;
+  private final PeerTracker peers;
+  private final PathScope scope = new PathScope();
+  private final PathSuspects suspects;
+  private final PathProber prober;
+  private final NeighborWatch neighbors;
+  private final Map<PathProbe, ProbeTrial> trials = new LinkedHashMap<>();
+
+  /** When the services lost their last server, while their refusals may still be held back. */
+  private final Map<VirtualServer.Key, Long> serverlessSince = new HashMap<>();
+
+  /** The runs for the peers' current requests. */
+  private Map<Long, PathProber.Run> answers = Map.of();
+
+  private @Nullable OwnRound round;
+
+  /** Chooses the peer to ask. It advances when that peer is no help. */
+  private int turn;
+
+  private String lastAsked = "";
+
+  private record OwnRound(Round request, PathProber.Run run, long deadline) {}
+
+  /**
+   * Creates the comparison, which does nothing without a {@code cluster} block.
+   *
+   * @param seed a number that is unique among the directors
+   */
+  public PathComparison(
+      ServiceCatalog catalog,
+      VipOwnershipTable addresses,
+      PlaneState plane,
+      PeerTracker peers,
+      long seed,
+      EffectOutbox out) {
+    this.catalog = catalog;
+    this.plane = plane;
+    this.peers = peers;
+    suspects = new PathSuspects(addresses, scope);
+    prober = new PathProber(catalog, scope, seed, out);
+    neighbors = new NeighborWatch(scope, prober);
+  }
+
+  public void configure(Configuration next) {
+    scope.configure(next);
+    neighbors.reset();
+  }
+
+  public void on(DirectorInput.Clients clients) {
+    suspects.on(clients);
+  }
+
+  public void on(ProbeReport report) {
+    prober.on(report);
+  }
+
+  public void on(DirectorInput.PathsProbed probed) {
+    prober.on(probed);
+  }
+
+  /** Notes the table that the data plane is about to get. */
+  public void onTable(ServiceTable table, ClockReading now) {
+    if (scope.name() != null) {
+      suspects.onTable(table).forEach(service -> serverlessSince.put(service, now.nanos()));
+    }
+  }
+
+  /** Watches the networks. The director calls this once a second. */
+  public void tick() {
+    List<PathScope.Network> networks = suspects.takeNetworks();
+    if (!witnesses().isEmpty()) {
+      neighbors.tick(networks.stream(), peers.electionPeers());
+    }
+  }
+
+  /** Answers the peers, and advances this director's own comparison. */
+  public void reconcile(ClockReading now) {
+    long nanos = now.nanos();
+    answerPeers();
+    suspects.takeProbes().forEach(probe -> suspect(probe, List.of(), nanos));
+    neighbors.takeFailures().forEach(failed -> suspect(failed.probe(), failed.addresses(), nanos));
+    if (round != null) {
+      finishRound(round, nanos);
+    }
+    trials.values().removeIf(trial -> isOver(trial, nanos));
+    serverlessSince.values().removeIf(since -> nanos - since >= ProbeTrial.MAX_COMPARISON_NANOS);
+    if (round == null && !trials.isEmpty()) {
+      startRound(nanos);
+    }
+    reportFaults();
+  }
+
+  private void answerPeers() {
+    Map<Long, PathProber.Run> next = new LinkedHashMap<>();
+    for (Peer peer : peers.all()) {
+      if (reportOf(peer).request() instanceof Round request
+          && request.director().equals(scope.name())) {
+        PathProber.Run run = answers.get(request.id());
+        next.put(request.id(), run == null ? prober.answer(request.id(), request.results()) : run);
+      }
+    }
+    answers = next;
+  }
+
+  private void suspect(PathProbe probe, List<InetAddress> addresses, long now) {
+    if (!trials.containsKey(probe) && !witnesses().isEmpty()) {
+      trials.put(probe, new ProbeTrial(probe, addresses, now));
+    }
+  }
+
+  private boolean isOver(ProbeTrial trial, long now) {
+    List<InetAddress> vips = suspects.vipsOf(trial.probe);
+    boolean disproved = suspects.isDisproved(trial.probe);
+    if (disproved) {
+      trial.onPassed(now);
+    }
+    trial.onTime(now);
+    return vips.isEmpty()
+        || (trial.probe.kind() != Kind.NEIGHBORS && catalog.poolOf(trial.probe.subject()) == null)
+        || trial.stage == Stage.OVER
+        || (trial.stage == Stage.FAULT ? trial.isPassing() && !anyPeerForwards(vips) : disproved);
+  }
+
+  private boolean anyPeerForwards(List<InetAddress> vips) {
+    return peers.all().stream()
+        .anyMatch(p -> PeerServingAbility.of(p.summary(), vips).canForward());
+  }
+
+  /**
+   * Returns the names of the peers that can be asked. This site and the others take turns, because
+   * a fault may hit a whole site.
+   */
+  private List<String> witnesses() {
+    List<String> near = new ArrayList<>();
+    List<String> far = new ArrayList<>();
+    List<Peer> ofSite = peers.electionPeers();
+    for (Peer peer : scope.name() == null ? List.<Peer>of() : peers.all()) {
+      if (peer.summary() != null && peer.summary().paths() != null) {
+        (ofSite.contains(peer) ? near : far).add(peer.summary().name());
+      }
+    }
+    for (int i = 0; i < far.size(); i++) {
+      near.add(Math.min(2 * i + 1, near.size()), far.get(i));
+    }
+    return near;
+  }
+
+  private void startRound(long now) {
+    List<ProbeTrial> due =
+        trials.values().stream()
+            .filter(t ->
+                t.stage == Stage.COMPARING
+                    || (t.stage == Stage.FAULT && t.askedNanos <= now - ClockReading.SECOND))
+            .sorted(
+                Comparator.<ProbeTrial, Boolean>comparing(t -> !t.hasEvidence())
+                    .thenComparing(t -> t.askedNanos))
+            .limit(PathProbe.MAX_PROBES)
+            .toList();
+    if (due.isEmpty()) {
+      return;
+    }
+    // Without a peer, a fault can still end.
+    List<String> names = witnesses();
+    String asked = names.isEmpty() ? "" : names.get(turn % names.size());
+    if (!asked.equals(lastAsked)) {
+      trials.values().forEach(ProbeTrial::onPeerLost);
+    }
+    lastAsked = asked;
+    due.forEach(trial -> trial.askedNanos = now);
+    PathProber.Run run = prober.ask(due.stream().map(ProbeTrial::here).toList());
+    var request = new Round(run.id, asked, due.stream().map(ProbeTrial::there).toList());
+    round = new OwnRound(request, run, now + ROUND_TIMEOUT_NANOS);
+  }
+
+  private void finishRound(OwnRound own, long now) {
+    List<Result> local = own.run.results();
+    Round answer = now < own.deadline ? answerTo(own.request) : null;
+    if (now < own.deadline && (local == null || answer == null)) {
+      return;
+    }
+    round = null;
+    boolean helpless = answer == null;
+    if (helpless) {
+      trials.values().forEach(ProbeTrial::onPeerLost);
+    }
+    int peerCount = witnesses().size();
+    for (Result result : Objects.requireNonNullElse(local, List.<Result>of())) {
+      ProbeTrial trial = trials.get(result.probe());
+      Result remote = resultIn(answer, result.probe());
+      helpless |=
+          trial != null && trial.onRound(result, remote, own.request.director(), peerCount, now);
+      if (answer != null
+          && result.outcome() != Outcome.PASSED
+          && remote.outcome() != Outcome.PASSED) {
+        neighbors.forget(result.probe());
+      }
+    }
+    if (helpless && trials.values().stream().noneMatch(ProbeTrial::hasEvidence)) {
+      turn = (turn + 1) % Math.max(1, peerCount);
+    }
+  }
+
+  private @Nullable Round answerTo(Round request) {
+    return peers.all().stream()
+        .flatMap(peer -> reportOf(peer).answers().stream())
+        .filter(answer -> answer.id() == request.id())
+        .findFirst()
+        .orElse(null);
+  }
+
+  private static Result resultIn(@Nullable Round answer, PathProbe probe) {
+    return Stream.ofNullable(answer)
+        .flatMap(round -> round.results().stream())
+        .filter(result -> result.probe().equals(probe))
+        .findFirst()
+        .orElse(Result.unknown(probe, List.of()));
+  }
+
+  static PathReport reportOf(Peer peer) {
+    PathReport report = peer.summary() == null ? null : peer.summary().paths();
+    return report == null ? PathReport.NONE : report;
+  }
+
+  private void reportFaults() {
+    Map<InetAddress, Diagnosis> networks = new HashMap<>();
+    Map<VirtualServer.Key, Diagnosis> services = new HashMap<>();
+    for (ProbeTrial trial : trials.values()) {
+      if (trial.stage == Stage.FAULT) {
+        VirtualServer.Key subject = trial.probe.subject();
+        Diagnosis fault =
+            PathFaultText.of(
+                trial,
+                Objects.requireNonNull(scope.name()),
+                catalog.names().label(subject),
+                scope.deviceOf(subject.address()));
+        if (trial.probe.kind() == Kind.NEIGHBORS) {
+          suspects.vipsOf(trial.probe).forEach(vip -> networks.put(vip, fault));
+        } else {
+          services.putIfAbsent(subject, fault);
+        }
+      }
+    }
+    plane.setPathFaults(networks, services);
+  }
+
+  /**
+   * Returns whether the plane should drop the SYNs that it would refuse, because a service has just
+   * lost its last server, and a peer may yet get the clients.
+   */
+  public boolean holdsRefusals() {
+    return serverlessSince.keySet().stream()
+            .filter(service -> suspects.isServerless(service) && suspects.isServedHere(service))
+            .map(service -> new PathProbe(Kind.CHECKS, service))
+            .anyMatch(probe ->
+                !suspects.vipsOf(probe).isEmpty()
+                    && !(trials.get(probe) instanceof ProbeTrial trial
+                        && trial.stage == Stage.RESTING))
+        && !witnesses().isEmpty();
+  }
+
+  /** Returns the report for the peers, or null without a {@code cluster} block. */
+  public @Nullable PathReport published() {
+    String name = scope.name();
+    if (name == null) {
+      return null;
+    }
+    List<Round> finished = new ArrayList<>();
+    answers.forEach((id, run) -> {
+      if (run.results() instanceof List<Result> results) {
+        finished.add(new Round(id, name, results));
+      }
+    });
+    return new PathReport(round == null ? null : round.request, finished, neighbors.published());
+  }
+
+  /** Returns when a round times out, or refusals are no longer held back. */
+  public long nextDeadline() {
+    return serverlessSince.values().stream()
+        .map(since -> since + ProbeTrial.MAX_COMPARISON_NANOS)
+        .reduce(round == null ? ClockReading.NEVER : round.deadline, Math::min);
+  }
+}
