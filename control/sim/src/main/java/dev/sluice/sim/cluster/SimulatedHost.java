@@ -73,6 +73,8 @@ public final class SimulatedHost {
   /** Whether each service has served a new client since the daemon last looked. */
   private final Map<VirtualServer.Key, Boolean> newClients = new LinkedHashMap<>();
 
+  private VirtualServer.@Nullable Key flooded;
+
   boolean syncIsSlow;
   boolean refusesSyncedConnections;
   boolean mayHandOver = true;
@@ -100,7 +102,15 @@ public final class SimulatedHost {
     newClients.merge(service, served, Boolean::logicalOr);
   }
 
+  /** Sets the service that gets forged SYNs, or null for none. */
+  public void flood(VirtualServer.@Nullable Key service) {
+    flooded = service;
+  }
+
   DirectorInput.Clients takeClients() {
+    if (flooded != null) {
+      onNewClient(flooded, false);
+    }
     var clients = new DirectorInput.Clients(new LinkedHashSet<>(), new LinkedHashSet<>());
     newClients.forEach(
         (service, served) -> (served ? clients.served() : clients.unserved()).add(service));

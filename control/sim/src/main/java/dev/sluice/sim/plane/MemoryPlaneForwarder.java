@@ -138,7 +138,7 @@ final class MemoryPlaneForwarder {
       MemoryVirtualService service, MemoryFlowKey flow, TcpSegmentKind segment, long now) {
     MemoryRealServer server = choose(service, flow, now);
     if (server == null) {
-      return RESET;
+      return awaiting ? DROPPED : RESET;
     }
     server.opened++;
     service.opened++;

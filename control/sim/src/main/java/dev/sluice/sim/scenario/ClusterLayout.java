@@ -119,6 +119,8 @@ public record ClusterLayout(
 
     /** The file has a {@code cluster} block, and server N runs on the host of director N. */
     SERVERS_ON_DIRECTORS,
+    /** The file has a {@code cluster} block, and new clients come many times a second. */
+    CLUSTER,
     REDISPATCH,
     /**
      * Together with {@link #CONNECTION_SYNC}, a filter drops the sync records, the datagrams that
@@ -170,6 +172,10 @@ public record ClusterLayout(
 
   public boolean has(Option option) {
     return options.contains(option);
+  }
+
+  boolean hasClusterBlock() {
+    return has(Option.SERVERS_ON_DIRECTORS) || has(Option.CLUSTER);
   }
 
   /** Returns whether a director forwards with the kernel's IPVS. */

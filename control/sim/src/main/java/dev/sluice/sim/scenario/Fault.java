@@ -134,6 +134,10 @@ public record Fault(Kind kind, int director, int detail, long from, long until, 
     PLANE_REFUSED("the kernel of D loads no plane", "the kernel of D loads planes"),
     /** IP forwarding is off, which breaks NAT and full NAT. */
     FORWARDING_OFF("IP forwarding is off on D", "IP forwarding is on on D"),
+    /** The switch passes the director's own packets, but none that it forwards. */
+    SOURCE_FILTER("the switch drops what D forwards", "the switch passes what D forwards"),
+    /** Handshakes that never complete reach the director, whatever the clients do. */
+    SYN_FLOOD("forged SYNs reach D", "the flood at D ends"),
     DISK_FULL("the disk of D is full", "the disk of D has room"),
     /** The detail is the index of the server. */
     SERVER_DIES("X dies", "X is back"),

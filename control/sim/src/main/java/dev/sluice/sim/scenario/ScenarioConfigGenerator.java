@@ -131,7 +131,7 @@ public final class ScenarioConfigGenerator {
 
   private static ConfigurationWithPlan parse(File file) {
     ConfigEnvironment host =
-        file.layout.has(Option.SERVERS_ON_DIRECTORS)
+        file.layout.hasClusterBlock()
             ? ConfigEnvironment.ofDirector(ClusterLayout.name(file.director))
             : ConfigEnvironment.simulated();
     LoadResult loaded = ConfigLoader.parse("simulated.conf", text(file), host);
@@ -177,7 +177,7 @@ public final class ScenarioConfigGenerator {
       String borrowing = layout.has(Option.EAGER_BORROWING) ? "borrow_below 100%" : "";
       text.append(block("site " + site, network, "quorum 1", borrowing));
     }
-    if (layout.has(Option.SERVERS_ON_DIRECTORS)) {
+    if (layout.hasClusterBlock()) {
       String directors =
           IntStream.range(0, layout.directors())
               .mapToObj(i ->

@@ -35,12 +35,16 @@ final class RandomClients extends SimulatedClients {
    */
   private static final int REDISPATCH_BURST = 12;
 
+  /** How many times more often the clients come, and how many times shorter they stay. */
+  private final int pace;
+
   private final SplittableRandom random;
   private final List<VirtualServer.Key> services;
 
   RandomClients(SimulatedWorld world, SplittableRandom random) {
     super(world);
     this.random = random;
+    pace = world.layout().has(ClusterLayout.Option.CLUSTER) ? 10 : 1;
     this.services =
         world.layout().virtualAddresses().stream().map(world.layout()::serviceAt).toList();
     world.cluster().at(2 * SimulationTime.SECOND, this::arrive);
@@ -58,7 +62,7 @@ final class RandomClients extends SimulatedClients {
 
   private void arrive() {
     connect();
-    world.after(random.nextLong(1_400 * SimulationTime.MILLI), this::arrive);
+    world.after(random.nextLong(1_400 * SimulationTime.MILLI / pace), this::arrive);
   }
 
   /**
@@ -142,9 +146,9 @@ final class RandomClients extends SimulatedClients {
     var connection =
         new SimulatedClientConnection(
             nextNumber(), random.nextInt(SimulatedNetwork.GATEWAYS), anyService());
-    boolean busy = random.nextInt(5) < 2;
+    boolean busy = random.nextInt(5) < 2 || pace > 1;
     connection.intervalNanos = busy ? BUSY_INTERVAL_NANOS : 12 * SimulationTime.SECOND;
-    connection.closesAt = world.now() + random.nextLong((busy ? 10 : 25) * SimulationTime.SECOND);
+    connection.closesAt = world.now() + random.nextLong((busy ? 10 : 25) * SimulationTime.SECOND / pace);
     begin(connection);
   }
 

@@ -96,7 +96,7 @@ public abstract sealed class SimulatedClients implements SimulationWatcher
 
   private boolean probe(SimulatedClientConnection probe, SimulatedHost via) {
     return probe.send(via, TcpSegmentKind.SYN) instanceof MemoryPlaneVerdict.Forwarded(var server)
-        && (via.ipForwarding() || !method(probe, via, server).translates())
+        && routes(probe, via, server)
         && world.network().reachesServer(via, server.address());
   }
 
@@ -176,7 +176,7 @@ public abstract sealed class SimulatedClients implements SimulationWatcher
 
     switch (verdict) {
       case MemoryPlaneVerdict.Forwarded(var server)
-          when !via.ipForwarding() && method(connection, via, server).translates() -> {
+          when !routes(connection, via, server) -> {
         if (opens) {
           fail(connection, Cause.NOT_ROUTED, server);
         } else {
@@ -222,6 +222,12 @@ public abstract sealed class SimulatedClients implements SimulationWatcher
           unanswered(connection, Cause.NO_DIRECTOR, connection.server);
       case MemoryPlaneVerdict.Dropped _ -> unanswered(connection, Cause.DROPPED, connection.server);
     }
+  }
+
+  private boolean routes(
+      SimulatedClientConnection connection, SimulatedHost via, ServiceTable.RealKey server) {
+    return world.network().passesForeignSources(via)
+        && (via.ipForwarding() || !method(connection, via, server).translates());
   }
 
   private static boolean redispatches(SimulatedClientConnection connection, SimulatedHost via) {

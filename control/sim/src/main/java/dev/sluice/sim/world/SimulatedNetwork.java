@@ -155,6 +155,11 @@ public final class SimulatedNetwork implements NetworkReachability {
     return reachesGateway(SERVERS, from);
   }
 
+  @Override
+  public boolean passesForeignSources(SimulatedHost from) {
+    return !has(Fault.Kind.SOURCE_FILTER, from);
+  }
+
   /** Returns whether a gateway and a host can reach each other. */
   public boolean reachesGateway(int gateway, SimulatedHost host) {
     for (Fault fault : active) {

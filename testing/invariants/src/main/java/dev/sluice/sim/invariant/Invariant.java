@@ -169,6 +169,12 @@ public enum Invariant {
   /** The VIPs of a dead daemon expire if it had a connected peer. */
   LEASE("the VIPs of a dead daemon expire if it had a connected peer"),
   /**
+   * A director leaves only for a fault of its own paths that a peer lacks. It then does so within 5
+   * s in a pair, or 10 s with announced VIPs, and returns 20 s after the fault. Every 25th seed has
+   * such faults, or their look-alikes, and is checked like those of {@link #MACHINES}.
+   */
+  PATHS("clients move to the director whose probes pass, and for no fault that all have"),
+  /**
    * If a director discards its caches and recomputes its derived state ({@code
    * Director.recompute}), the desired state stays the same. A part that gets a cache must be added
    * to that method.

@@ -79,6 +79,9 @@ public final class RandomScenarios {
     if (seed % 25 == 14) {
       return RandomMachines.of(seed);
     }
+    if (seed % 25 == 9) {
+      return RandomPaths.of(seed);
+    }
     if (seed % 40 == 23) {
       return withFilteredProtocol(new RandomScenarios(seed).generateRestart(seed));
     }

@@ -1,5 +1,6 @@
 package dev.sluice.sim.search;
 
+import dev.sluice.sim.invariant.PathInvariant;
 import dev.sluice.sim.invariant.Invariant;
 import dev.sluice.sim.invariant.InvariantChecker;
 import dev.sluice.sim.invariant.MachineInvariant;
@@ -80,6 +81,8 @@ public final class Simulator {
     try {
       if (scenario.layout().has(ClusterLayout.Option.SERVERS_ON_DIRECTORS)) {
         new MachineInvariant(world, coverage).play();
+      } else if (scenario.layout().has(ClusterLayout.Option.CLUSTER)) {
+        new PathInvariant(world, coverage).play();
       } else {
         new InvariantChecker(world, coverage, logger::excused).play();
       }
