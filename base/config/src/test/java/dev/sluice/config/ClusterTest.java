@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -63,6 +64,29 @@ final class ClusterTest {
     assertThat(ConfigurationChanges.allBetween(loaded.configuration(), again.configuration()))
         .containsExactly("cluster removed");
     return expanded.strip().replaceAll("\\s+", " ");
+  }
+
+  private static @Nullable String secondPath(String instanceLine, String rest) {
+    String text =
+        FILE.replace("10/24", "10/24 dev eth0")
+            .replace("#instance", instanceLine)
+            .replace("#end", rest.replace(';', '\n'));
+    return load(text, "192.0.2.12").configuration().vrrpInstances().getFirst().link().secondPath();
+  }
+
+  @Test
+  void onlyADefaultInterfaceWithoutAnyVipHasASecondPath() {
+    String other = "vrrp_instance other {;virtual_router_id 52;%s;virtual_ipaddress {;%s;};};";
+    String group = "vrrp_sync_group both {;group {;web;other;};};";
+    assertThat(secondPath("", "")).isEqualTo("eth0");
+    assertThat(secondPath("interface eth1", "")).isNull();
+    assertThat(secondPath("use_vmac", "")).isNull();
+    assertThat(secondPath("", other.formatted("", "10.0.0.1"))).isNull();
+    assertThat(secondPath("", other.formatted("interface eth2", "10.0.0.1"))).isEqualTo("eth0");
+    assertThat(secondPath("", other.formatted("interface eth2", "10.0.0.1") + group)).isNull();
+    assertThat(secondPath("", other.formatted("", "10.0.0.1 dev eth2") + group)).isEqualTo("eth0");
+    assertThat(expansion(FILE.replace("10/24", "10/24 dev eth0"), "192.0.2.12"))
+        .contains("interface eth1", "second path on eth0");
   }
 
   @Test

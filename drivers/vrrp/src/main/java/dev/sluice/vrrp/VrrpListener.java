@@ -1,5 +1,7 @@
 package dev.sluice.vrrp;
 
+import java.util.Set;
+
 /**
  * Receives the events and the status of the VRRP instances. The daemon and the simulator implement
  * this interface.
@@ -40,4 +42,10 @@ public interface VrrpListener {
    *     instance has stopped sending adverts
    */
   default void virtualMacOverdueAt(long nanos) {}
+
+  /**
+   * Handles a change of the proofs that peers answer on the networks of the VIPs. The next daemon
+   * passes these lines to {@code VrrpDriver.restoreSecondPathProofs}.
+   */
+  default void onSecondPathProofs(Set<String> proofs) {}
 }

@@ -1,5 +1,6 @@
 package dev.sluice.vrrp;
 
+import dev.sluice.vrrp.copy.SecondPathRule;
 import dev.sluice.vrrp.machine.EffectivePriority.Source;
 import dev.sluice.vrrp.machine.ScriptHealth;
 import dev.sluice.vrrp.machine.TrackerReading;
@@ -170,13 +171,15 @@ public record VrrpSnapshot(
    * @param answering the peers that exchange copies with the instance
    * @param silent the peers to which copies are sent, but which do not respond
    * @param onlyCopiesFrom the routers whose adverts currently arrive only as copies
+   * @param secondPath the copies on the network of the VIPs, or null if the instance has none
    */
   public record Copies(
       @Nullable UnavailableReason unavailableReason,
       int port,
       List<InetAddress> answering,
       List<InetAddress> silent,
-      List<InetAddress> onlyCopiesFrom) {
+      List<InetAddress> onlyCopiesFrom,
+      @Nullable SecondPath secondPath) {
     /** The value without connection sync. */
     public static final Copies NONE = new Copies(null, 0, List.of(), List.of(), List.of());
 
@@ -198,11 +201,35 @@ public record VrrpSnapshot(
       onlyCopiesFrom = List.copyOf(onlyCopiesFrom);
     }
 
+    /** Creates the state of an instance without a second path. */
+    public Copies(
+        @Nullable UnavailableReason unavailableReason,
+        int port,
+        List<InetAddress> answering,
+        List<InetAddress> silent,
+        List<InetAddress> onlyCopiesFrom) {
+      this(unavailableReason, port, answering, silent, onlyCopiesFrom, null);
+    }
+
     /** Returns whether the instance has peers for copies, and all of them respond. */
     public boolean isWorking() {
       return !answering.isEmpty() && silent.isEmpty();
     }
   }
+
+  /**
+   * The copies of an instance's adverts on the network of its VIPs, which replace the interface of
+   * the adverts when that fails.
+   *
+   * @param device the interface of the VIPs
+   * @param answering the peers that answer there with signed replies
+   * @param onlyFrom the routers whose adverts currently arrive only there
+   */
+  public record SecondPath(
+      String device,
+      SecondPathRule.Verdict verdict,
+      List<InetAddress> answering,
+      List<InetAddress> onlyFrom) {}
 
   /**
    * The {@code vip_lease} of an instance: how long the kernel keeps virtual addresses that the

@@ -34,6 +34,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -88,6 +89,7 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
   private final String firewallTable;
   private final VirtualAddressFile addressFile;
   private final AddressMarkFile markFile;
+  private final SecondPathFile secondPathFile;
   private final boolean afterKill;
   private final LongConsumer dualMasterListener;
   private final LongConsumer virtualMacDeadlineListener;
@@ -130,6 +132,7 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
     this.firewallTable = runtime.firewallTable();
     this.addressFile = new VirtualAddressFile(runtime);
     this.markFile = new AddressMarkFile(runtime);
+    this.secondPathFile = new SecondPathFile(runtime);
     this.afterKill = Files.exists(lastAdvertsPath);
     this.dualMasterListener = dualMasterListener;
     this.virtualMacDeadlineListener = virtualMacDeadlineListener;
@@ -162,6 +165,11 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
     @Override
     public void virtualMacOverdueAt(long nanos) {
       virtualMacDeadlineListener.accept(nanos);
+    }
+
+    @Override
+    public void onSecondPathProofs(Set<String> proofs) {
+      secondPathFile.set(proofs);
     }
   }
 
@@ -358,6 +366,7 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
     if (!closed) {
       addressFile.tick();
       markFile.tick();
+      secondPathFile.tick();
     }
   }
 
@@ -390,6 +399,7 @@ public final class VrrpService implements VrrpStateSource, BfdService.NeighborLo
           new LeftoverAddressPolicy(addressFile.predecessorFilter(), KeepalivedCompat.hasName()));
       current.setConnectionReset(stranded);
       current.setHolds(holds);
+      current.restoreSecondPathProofs(secondPathFile.load());
       setDriver(current);
     }
     addressFile.store(configuration);

@@ -112,7 +112,7 @@ public enum ProblemCode {
       "correct the service's address, or add it to virtual_ipaddress"),
   INSTANCE_FAULT(
       CRITICAL,
-      "A VRRP instance is in FAULT, so this director cannot hold its addresses. It is critical only if connection_sync shows that no peer can either.",
+      "A VRRP instance is in FAULT, so this director cannot hold its addresses. It is critical only if connection_sync shows that no peer can either, or if a director has lost a cable to its peer and sees no other master.",
       "fix the interface or the tracker that 'sluice why instance NAME' shows"),
   PROGRAM_DOWN(
       CRITICAL,
@@ -402,7 +402,7 @@ public enum ProblemCode {
       "add them to the configuration, or remove them and what creates them"),
   ADVERTS_FILTERED(
       NOTICE,
-      "The master's VRRP adverts do not arrive, but their copies on the sync port do. Failover works, and depends on that port alone.",
+      "The master's VRRP adverts do not arrive, but their copies on the sync port do. Failover works, and depends on that port alone. It is a warning if the interface of the adverts has failed altogether, and the election continues on the network of the VIPs.",
       "allow IP protocol 112 between the directors, in their firewalls and in the network; if the network cannot carry it, nothing needs to be done"),
   SYNC_RECORDS_MISSING(
       NOTICE,

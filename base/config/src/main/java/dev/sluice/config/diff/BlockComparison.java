@@ -28,6 +28,7 @@ import dev.sluice.config.model.vrrp.Authentication;
 import dev.sluice.config.model.vrrp.HmacAuthentication;
 import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.config.model.vrrp.VirtualMac;
+import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.ObjectNames;
 import java.lang.reflect.RecordComponent;
@@ -124,7 +125,7 @@ final class BlockComparison {
     for (RecordComponent component : before.getClass().getRecordComponents()) {
       Object old = read(before, component);
       Object updated = read(after, component);
-      if (Objects.equals(old, updated) || isOfSite(component)) {
+      if (Objects.equals(old, updated) || isOfSite(component) || isDerived(component)) {
         continue;
       }
       String keyword = keyword(component, at.isEmpty());
@@ -139,6 +140,12 @@ final class BlockComparison {
   private static boolean isOfSite(RecordComponent component) {
     return component.getDeclaringRecord() == PoolPolicy.class
         && component.getType() == Site.Tiers.class;
+  }
+
+  /** Returns whether the component has no line of its own, but follows from other lines. */
+  private static boolean isDerived(RecordComponent component) {
+    return component.getDeclaringRecord() == VrrpInstance.Link.class
+        && component.getName().equals("secondPath");
   }
 
   private static boolean warmsUpByDefault(Record pace) {

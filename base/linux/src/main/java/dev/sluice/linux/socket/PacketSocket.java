@@ -59,6 +59,11 @@ public final class PacketSocket implements AutoCloseable {
     SocketSyscalls.receiveBuffer(fd, bytes, true);
   }
 
+  /** Sets the filter for received frames. Its offsets count from the Ethernet header. */
+  public void attachFilter(SocketFilter filter) {
+    filter.attach(fd, false, "packet socket");
+  }
+
   /** Sends a frame that includes its Ethernet header. Returns its length, or {@code -errno}. */
   public int send(int ifindex, MemorySegment frame, int length) {
     int addressLength = Sockaddr.packet(ThreadBuffers.current().address, ifindex, 0);

@@ -2,6 +2,7 @@ package dev.sluice.vrrp.copy;
 
 import dev.sluice.linux.socket.SocketFilter;
 import dev.sluice.vrrp.copy.AdvertCopyMessage.Copy;
+import dev.sluice.vrrp.copy.AdvertCopyMessage.Fitness;
 import dev.sluice.vrrp.copy.AdvertCopyMessage.Reply;
 import dev.sluice.vrrp.copy.AdvertCopyMessage.Request;
 import java.lang.foreign.MemorySegment;
@@ -54,6 +55,8 @@ public final class AdvertCopyCodec {
   private static final int REQUEST = 1;
   private static final int REPLY = 2;
   private static final int COPY = 3;
+  private static final int COPY_INELIGIBLE = 4;
+  private static final int COPY_LINK_LOST = 5;
   private static final int MIN_BYTES = HEADER_BYTES + 2 * Long.BYTES;
 
   private final List<Key> keys;
@@ -89,9 +92,13 @@ public final class AdvertCopyCodec {
    * and carry one of the local key IDs.
    */
   public SocketFilter filterByPortAndKeys(int port) {
-    return filterByPort(port)
-        .anyWord(
-            KEY_ID_OFFSETS.stream().map(offset -> UDP_HEADER + offset).toList(),
+    return filterByKeys(filterByPort(port), UDP_HEADER);
+  }
+
+  /** Makes a filter require one of the local key IDs in the datagram that begins at an offset. */
+  public SocketFilter filterByKeys(SocketFilter filter, int datagramOffset) {
+    return filter.anyWord(
+            KEY_ID_OFFSETS.stream().map(offset -> datagramOffset + offset).toList(),
             keys.stream().map(Key::id).toList());
   }
 
@@ -111,7 +118,12 @@ public final class AdvertCopyCodec {
         switch (message) {
           case Request _ -> REQUEST;
           case Reply _ -> REPLY;
-          case Copy _ -> COPY;
+          case Copy copy ->
+              switch (copy.fitness()) {
+                case FIT -> COPY;
+                case INELIGIBLE -> COPY_INELIGIBLE;
+                case LINK_LOST -> COPY_LINK_LOST;
+              };
         };
     bytes.putInt(kind).putLong(message.session()).putLong(message.clock());
     switch (message) {
@@ -146,10 +158,13 @@ public final class AdvertCopyCodec {
     int kind = bytes.position(SIGNED_OFFSET).getInt();
     long session = bytes.getLong();
     long clock = bytes.getLong();
+    MemorySegment packet = datagram.asSlice(HEADER_BYTES);
     return switch (kind) {
       case REQUEST -> new Request(session, clock);
       case REPLY -> new Reply(session, clock, bytes.getLong(), bytes.getLong());
-      case COPY -> new Copy(session, clock, datagram.asSlice(HEADER_BYTES));
+      case COPY -> new Copy(session, clock, packet);
+      case COPY_INELIGIBLE -> new Copy(session, clock, packet, Fitness.INELIGIBLE);
+      case COPY_LINK_LOST -> new Copy(session, clock, packet, Fitness.LINK_LOST);
       default -> null;
     };
   }

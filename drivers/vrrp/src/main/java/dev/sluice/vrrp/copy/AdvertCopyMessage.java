@@ -34,5 +34,24 @@ public sealed interface AdvertCopyMessage {
    * @param packet the advert with its IPv4 or IPv6 header; valid only until the underlying buffer
    *     is reused
    */
-  record Copy(long session, long clock, MemorySegment packet) implements AdvertCopyMessage {}
+  record Copy(long session, long clock, MemorySegment packet, Fitness fitness)
+      implements AdvertCopyMessage {
+    /** Creates a copy for UDP, where the fitness has no meaning. */
+    public Copy(long session, long clock, MemorySegment packet) {
+      this(session, clock, packet, Fitness.FIT);
+    }
+  }
+
+  /** How well the sender of a copy can serve, best first; see {@link SecondPathRule}. */
+  enum Fitness {
+    FIT,
+    /** The sender cannot forward, or a service has lost its quorum there. */
+    INELIGIBLE,
+    /** The interface of the sender's adverts has failed. */
+    LINK_LOST;
+
+    public boolean isWorseThan(Fitness other) {
+      return compareTo(other) > 0;
+    }
+  }
 }

@@ -152,6 +152,16 @@ public final class AdvertCopyReplayGuard {
   }
 
   /**
+   * Like {@link #onReply}, and returns whether the reply was valid, so that its source can be
+   * trusted.
+   */
+  public boolean acceptReply(Reply reply, long arrivedNanos) {
+    long before = answeredClock;
+    onReply(reply, arrivedNanos);
+    return answeredClock != before;
+  }
+
+  /**
    * Checks that a copy is neither replayed nor late (rules V-92 and V-93 in
    * docs/development/vrrp.md).
    *

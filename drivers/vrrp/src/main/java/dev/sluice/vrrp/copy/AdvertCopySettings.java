@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  *
  * @param port the UDP port of connection sync, or 0 without connection sync
  * @param directors the addresses at which the directors of this site (data center) run connection
- *     sync; may include this director's own address
+ *     sync; may include this director's own address, which in a cluster is the first
  */
 public record AdvertCopySettings(int port, List<InetAddress> directors) {
   /** The settings without connection sync, in which no copies are sent. */
@@ -77,5 +77,15 @@ public record AdvertCopySettings(int port, List<InetAddress> directors) {
     List<InetAddress> unicastPeers =
         instance.transport().unicastPeers().stream().map(UnicastPeer::address).toList();
     return directors.stream().filter(instance.unicast() ? unicastPeers::contains : onLink).toList();
+  }
+
+  /**
+   * Returns the directors with which an instance of a cluster has a second path (V-97). There are
+   * none if one of its unicast peers is no director, because that router could be master unnoticed.
+   */
+  public List<InetAddress> secondPathPeersOf(VrrpInstance instance) {
+    List<InetAddress> peers =
+        peersOf(instance, _ -> true).stream().filter(a -> !a.equals(directors.getFirst())).toList();
+    return peers.size() < instance.transport().unicastPeers().size() ? List.of() : peers;
   }
 }

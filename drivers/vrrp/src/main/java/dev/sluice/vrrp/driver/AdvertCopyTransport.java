@@ -53,7 +53,7 @@ final class AdvertCopyTransport {
   /**
    * Limits the reads from one socket in one loop iteration, so that a flood cannot starve timers.
    */
-  private static final int MAX_DATAGRAMS_PER_ITERATION = 64;
+  static final int MAX_DATAGRAMS_PER_ITERATION = 64;
 
   /** Limits the reads before a master is declared dead. The limit covers a full socket buffer. */
   private static final int MAX_DATAGRAMS_BEFORE_TIMEOUT = 4096;
@@ -64,6 +64,7 @@ final class AdvertCopyTransport {
    */
   private static final long KEY_TIMEOUT_NANOS = 3_000_000_000L;
 
+  final SecondPathTransport secondPath;
   private final VrrpEventLoop engine;
   private final PacketBuffer receiveBuffer;
   private final MemorySegment sendBuffer;
@@ -133,6 +134,7 @@ final class AdvertCopyTransport {
 
   AdvertCopyTransport(VrrpEventLoop engine, Arena arena) {
     this.engine = engine;
+    secondPath = new SecondPathTransport(engine);
     receiveBuffer = new PacketBuffer(arena, AdvertCopySocket.MAX_PACKET_BYTES);
     sendBuffer = arena.allocate(AdvertCopySocket.MAX_PACKET_BYTES);
     ipv6Packet = arena.allocate(AdvertEncoder.IPV6_HEADER + AdvertEncoder.MAX_PACKET);
@@ -147,6 +149,10 @@ final class AdvertCopyTransport {
     settings = newSettings;
   }
 
+  AdvertCopySettings settings() {
+    return settings;
+  }
+
   /**
    * Sets the keys, and opens or closes the peers' sockets accordingly.
    *
@@ -157,6 +163,7 @@ final class AdvertCopyTransport {
     keyDeadlineNanos = Math.min(keyDeadlineNanos, engine.loop.nowNanos());
     session = session == null ? new AdvertCopySession(sessionId) : session;
     codec = newCodec;
+    secondPath.useKeys(newCodec, session);
     for (Peer peer : peers.values()) {
       if (newCodec == null) {
         peer.close();
@@ -265,6 +272,7 @@ final class AdvertCopyTransport {
 
   void close() {
     peers.values().forEach(Peer::close);
+    secondPath.close();
   }
 
   // --- sending ----------------------------------------------------------------------------------
@@ -279,7 +287,7 @@ final class AdvertCopyTransport {
    */
   void send(RunningInstance instance, MemorySegment packet, int length, InetAddress to) {
     InetAddress local = instance.sourceAddress();
-    if (instance.copies.peers.isEmpty() || session == null || local == null) {
+    if (!hasCopies(instance) || session == null || local == null) {
       return;
     }
     VrrpInstance config = instance.config();
@@ -296,6 +304,11 @@ final class AdvertCopyTransport {
         peer.socket.send(new AdvertCopyMessage.Copy(session.id(), clock, ipPacket), sendBuffer);
       }
     }
+    secondPath.send(instance, ipPacket, to);
+  }
+
+  private static boolean hasCopies(RunningInstance instance) {
+    return !instance.copies.peers.isEmpty() || instance.config().link().secondPath() != null;
   }
 
   /** Sends each replay guard's request if it is due, and sets the timer for the next request. */
@@ -332,6 +345,13 @@ final class AdvertCopyTransport {
         drain(peer, MAX_DATAGRAMS_BEFORE_TIMEOUT);
       }
     }
+    secondPath.drain(instance, MAX_DATAGRAMS_BEFORE_TIMEOUT);
+  }
+
+  /** Reads the adverts and copies that are queued on the instance's own interface. */
+  void readPending(RunningInstance instance) {
+    engine.advertTransport.readPending(instance);
+    instance.copies.peers.forEach(peer -> drain(peer, MAX_DATAGRAMS_PER_ITERATION));
   }
 
   private void drain(Peer peer, int maxDatagrams) {
@@ -374,7 +394,7 @@ final class AdvertCopyTransport {
     }
     OptionalLong arrival =
         channel.onCopy(copy, receiveBuffer.receivedNanos(), intervalNanos(decoder));
-    RunningInstance instance = arrival.isEmpty() ? null : findRecipient(peer);
+    RunningInstance instance = arrival.isEmpty() ? null : findRecipient(peer.instances, decoder);
     if (instance == null) {
       return;
     }
@@ -390,7 +410,8 @@ final class AdvertCopyTransport {
     peer.ipv6.onCopy(instance, source, alone, intervalNanos(decoder));
     if (alone
         && !peer.ipv6.blocks(instance)
-        && engine.advertTransport.onCopy(instance, decoder, arrivalNanos)) {
+        && (instance.secondPath.arrivals.matchDirect(source, decoder.priority(), arrivalNanos)
+            || deliver(instance, arrivalNanos))) {
       copies.arrivals.onCopy(source, decoder.priority(), arrivalNanos, intervalNanos(decoder));
       copies.lastCopyPeer = peer;
       copies.dropBaseline = receiveBuffer.dropped();
@@ -399,14 +420,30 @@ final class AdvertCopyTransport {
     }
   }
 
-  private static long intervalNanos(AdvertDecoder advert) {
+  private boolean deliver(RunningInstance instance, long arrivalNanos) {
+    boolean valid = engine.advertTransport.onCopy(instance, decoder, arrivalNanos);
+    if (valid) {
+      recordForSecondPath(instance, decoder, arrivalNanos);
+    }
+    return valid;
+  }
+
+  private static void recordForSecondPath(
+      RunningInstance instance, AdvertDecoder advert, long arrivedNanos) {
+    if (instance.config().link().secondPath() != null) {
+      instance.secondPath.arrivals.onDirect(
+          advert.source(), advert.priority(), arrivedNanos, intervalNanos(advert));
+    }
+  }
+
+  static long intervalNanos(AdvertDecoder advert) {
     return Math.max(1, advert.intervalCentis()) * VrrpTimers.CENTISECOND;
   }
 
   /** Returns the instance whose socket would have received the decoded advert, or null. */
-  private @Nullable RunningInstance findRecipient(Peer peer) {
+  static @Nullable RunningInstance findRecipient(List<RunningInstance> instances, AdvertDecoder decoder) {
     InetAddress destination = decoder.destination();
-    for (RunningInstance instance : peer.instances) {
+    for (RunningInstance instance : instances) {
       AdvertSocket advertSocket = instance.socket;
       if (instance.config().virtualRouterId() == decoder.virtualRouterId()
           && advertSocket != null
@@ -421,12 +458,24 @@ final class AdvertCopyTransport {
 
   /** Returns whether a directly received advert has already been delivered through its copy. */
   boolean isDuplicate(RunningInstance instance, AdvertDecoder advert, long arrivedNanos) {
-    return !instance.copies.peers.isEmpty()
-        && instance.copies.arrivals.matchDirect(advert.source(), advert.priority(), arrivedNanos);
+    InetAddress source = advert.source();
+    if (instance.copies.arrivals.matchDirect(source, advert.priority(), arrivedNanos)) {
+      return true;
+    }
+    boolean matched = instance.secondPath.arrivals.matchDirect(source, advert.priority(), arrivedNanos);
+    if (matched) {
+      recordDirect(instance, advert, arrivedNanos); // The copy over UDP is a duplicate, too.
+    }
+    return matched;
   }
 
   /** Records a valid direct advert, so that its copy is dropped as a duplicate. */
   void onDirectAdvert(RunningInstance instance, AdvertDecoder advert, long arrivedNanos) {
+    recordForSecondPath(instance, advert, arrivedNanos);
+    recordDirect(instance, advert, arrivedNanos);
+  }
+
+  private void recordDirect(RunningInstance instance, AdvertDecoder advert, long arrivedNanos) {
     InstanceCopies copies = instance.copies;
     copies.lastCopyPeer = null;
     copies.peers.forEach(peer -> peer.ipv6.onDirectAdvert(instance, advert.source()));
@@ -456,12 +505,25 @@ final class AdvertCopyTransport {
    * the key.
    */
   boolean isAwaitingKey(RunningInstance instance, long nowNanos) {
-    return !instance.copies.peers.isEmpty()
+    return hasCopies(instance)
         && nowNanos < keyDeadlineNanos + instance.config().timing().advertInterval().toNanos()
         && instance.copies.arrivals.isEmpty();
   }
 
+  /** Returns whether the first key may still come. No backup takes over meanwhile (V-95). */
+  boolean isReadingKey() {
+    return engine.loop.nowNanos() < keyDeadlineNanos;
+  }
+
   // --- reports ----------------------------------------------------------------------------------
+
+  /** Returns whether a peer answers the requests over UDP. */
+  boolean isAnswering(InetAddress address) {
+    long now = System.nanoTime();
+    return peers.values().stream()
+        .filter(peer -> peer.path.peer().equals(address))
+        .anyMatch(peer -> peer.channel != null && peer.channel.isAnswering(now));
+  }
 
   Copies snapshot(RunningInstance instance) {
     if (settings.port() == 0) {
@@ -479,7 +541,8 @@ final class AdvertCopyTransport {
         settings.port(),
         responding,
         unresponsive,
-        instance.copies.arrivals.onlyCopiesFrom(now));
+        instance.copies.arrivals.onlyCopiesFrom(now),
+        secondPath.snapshot(instance));
   }
 
   /** Returns why the instance cannot exchange copies, or null if it can. */

@@ -82,7 +82,9 @@ final class InterfaceFaultMonitor {
   void refresh(RunningInstance instance) {
     String name = instance.name();
     InterfaceStatus status =
-        InterfaceStatus.of(instance.config(), engine.interfaces, vipRefCounts.keySet());
+        engine.copyTransport.secondPath.relieve(
+            instance,
+            InterfaceStatus.of(instance.config(), engine.interfaces, vipRefCounts.keySet()));
     SortedSet<FaultReason> currentFaults = new TreeSet<>(status.faults());
     InetAddress local = status.local();
     Stream.of(

@@ -32,6 +32,20 @@ import org.jspecify.annotations.Nullable;
  * @param faults the reasons why the instance cannot be MASTER
  */
 record InterfaceStatus(int ifindex, @Nullable InetAddress local, SortedSet<FaultReason> faults) {
+  /** What the loss of the carrier causes, also through a network manager that removes addresses. */
+  private static final Set<Kind> LINK_FAULTS =
+      Set.of(
+          Kind.INTERFACE_DOWN,
+          Kind.INTERFACE_DELAYED,
+          Kind.NO_ADDRESS,
+          Kind.NO_ADDRESS_IPV6,
+          Kind.SOURCE_ADDRESS_MISSING,
+          Kind.SOURCE_ADDRESS_TENTATIVE);
+
+  /** Returns whether the instance has faults, and a dead cable can explain all of them. */
+  boolean isLinkLost() {
+    return !faults.isEmpty() && faults.stream().allMatch(f -> LINK_FAULTS.contains(f.kind()));
+  }
 
   /**
    * Computes the current status of an instance.

@@ -190,6 +190,7 @@ final class LinuxInstanceHost implements InstanceHost<RunningInstance> {
     engine.garpSender.cancel(running);
     engine.advertTransport.detach(running);
     engine.copyTransport.attach(running); // Without an advert socket, this detaches all peers.
+    engine.copyTransport.secondPath.detach(running);
     engine.interfaceFaults.unregisterVips(running);
     engine.vmacs.release(running);
     if (engine.lastAdverts != null) {

@@ -33,6 +33,7 @@ final class RunningInstance extends ManagedInstance {
 
   final InstanceWireState packets;
   final AdvertCopyTransport.InstanceCopies copies = new AdvertCopyTransport.InstanceCopies();
+  final SecondPathTransport.InstancePath secondPath = new SecondPathTransport.InstancePath();
 
   /** The index of the instance's interface, or 0 if there is none. */
   int ifindex;

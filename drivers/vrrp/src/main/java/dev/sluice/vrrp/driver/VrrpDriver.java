@@ -23,6 +23,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -134,6 +135,11 @@ public final class VrrpDriver implements AutoCloseable {
     AdvertCopyCodec codec = secrets.isEmpty() ? null : new AdvertCopyCodec(secrets);
     long sessionId = new SecureRandom().nextLong();
     thread.execute(() -> engine.copyTransport.useKeys(codec, sessionId));
+  }
+
+  /** Restores what an earlier daemon got through {@link VrrpListener#onSecondPathProofs}. */
+  public void restoreSecondPathProofs(Set<String> proofs) {
+    thread.execute(() -> engine.copyTransport.secondPath.proofs.restore(proofs, System.nanoTime()));
   }
 
   /** Returns a message that explains why the driver cannot run an instance, or empty if it can. */

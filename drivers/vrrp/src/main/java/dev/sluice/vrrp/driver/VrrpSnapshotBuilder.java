@@ -84,7 +84,8 @@ final class VrrpSnapshotBuilder {
                 && engine.ownerCallbacks.leaseSeconds(running.name()) > 0),
         new VrrpSnapshot.Adverts(
             running.config().unicast(),
-            running.lastSendErrno,
+            // An advert that has left on the second path causes no second master.
+            running.secondPath.replacesLink() ? 0 : running.lastSendErrno,
             running.arrivedAdverts,
             engine.copyTransport.snapshot(running),
             Map.copyOf(running.lastDropped)));

@@ -322,7 +322,7 @@ final class TestRouter implements AutoCloseable {
       return new VrrpInstance(
           name,
           vrid,
-          new VrrpInstance.Link(device, null, null, true, false, false, null),
+          new VrrpInstance.Link(device, null, null, true, false, false, null, null),
           new VrrpInstance.Transport(
               false, group(), null, peers, null, 255, !peers.isEmpty(), false, false),
           new VrrpInstance.Adverts(

@@ -2,12 +2,15 @@ package dev.sluice.report.status;
 
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.api.problem.Severity;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.copy.SecondPathRule.Verdict;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -41,7 +44,7 @@ final class VrrpProblems {
     List<Problem> all = new ArrayList<>();
     for (VrrpSnapshot.Instance i : states.instances()) {
       if (i.state() == VrrpState.FAULT) {
-        all.add(fault(i).criticalIf(abandoned.test(i)));
+        all.add(fault(i, abandoned.test(i)));
       }
       Stream.concat(i.addresses().stream(), i.excluded().stream())
           .filter(a -> i.state() == VrrpState.MASTER && !a.present() && !a.failure().isEmpty())
@@ -54,7 +57,12 @@ final class VrrpProblems {
                       + ": "
                       + a.failure()))
           .forEach(all::add);
-      if (!i.adverts().copies().onlyCopiesFrom().isEmpty()) {
+      VrrpSnapshot.SecondPath path = i.adverts().copies().secondPath();
+      if (path != null && path.verdict() == Verdict.CONTINUES && i.state() != VrrpState.FAULT) {
+        all.add(linkLost(i, path));
+      } else if (path != null && path.verdict() == Verdict.LINKED && !path.onlyFrom().isEmpty()) {
+        all.add(linkSilent(i, path));
+      } else if (!i.adverts().copies().onlyCopiesFrom().isEmpty()) {
         all.add(filtered(i));
       }
     }
@@ -103,18 +111,66 @@ final class VrrpProblems {
         "%s gets the adverts of %s only as copies on UDP port %d: probably a firewall or the network drops IP protocol 112 (VRRP)%s"
             .formatted(
                 i.name(),
-                String.join(", ", copies.onlyCopiesFrom().stream().map(Addresses::text).toList()),
+                list(copies.onlyCopiesFrom()),
                 copies.port(),
                 i.adverts().unicast() ? "" : " or multicast"));
   }
 
-  private static Problem fault(VrrpSnapshot.Instance i) {
-    return ProblemCode.INSTANCE_FAULT.of(
-        Subject.of(Subject.Kind.INSTANCE, i.name()),
+  private static Problem linkLost(VrrpSnapshot.Instance i, VrrpSnapshot.SecondPath path) {
+    String peers =
+        path.answering().isEmpty()
+            ? "no other director sends adverts on %s, so the peer is off, is stopped, or has an older version and is in FAULT"
+                .formatted(path.device())
+            : "the election with %s continues on %s, but a failover would break connections"
+                .formatted(list(path.answering()), path.device());
+    return onSecondPath(
+        i, "%s has lost %s, which carries its adverts: %s".formatted(i.name(), i.interfaceName(), peers));
+  }
+
+  private static Problem linkSilent(VrrpSnapshot.Instance i, VrrpSnapshot.SecondPath path) {
+    return onSecondPath(
+        i,
+        "%s gets the adverts of %s only as copies on %s: %s has a link, but delivers neither adverts nor their copies"
+            .formatted(i.name(), list(path.onlyFrom()), path.device(), i.interfaceName()));
+  }
+
+  private static Problem onSecondPath(VrrpSnapshot.Instance i, String summary) {
+    return ProblemCode.ADVERTS_FILTERED
+        .of(
+            Subject.of(Subject.Kind.INSTANCE, i.name()),
+            summary,
+            "check that the peer has power, and the cable, switch ports and firewalls of "
+                + i.interfaceName())
+        .with(Severity.WARNING);
+  }
+
+  private static String list(List<InetAddress> addresses) {
+    return String.join(", ", addresses.stream().map(Addresses::text).toList());
+  }
+
+  private static Problem fault(VrrpSnapshot.Instance i, boolean abandoned) {
+    Subject subject = Subject.of(Subject.Kind.INSTANCE, i.name());
+    String summary =
         i.name()
             + " is "
             + i.state()
-            + (i.faults().isEmpty() ? "" : ": " + String.join("; ", i.faults())),
-        "fix the interface or the tracker; 'sluice why instance " + i.name() + "' has details");
+            + (i.faults().isEmpty() ? "" : ": " + String.join("; ", i.faults()));
+    VrrpSnapshot.SecondPath path = i.adverts().copies().secondPath();
+    if (path != null && path.verdict() == Verdict.UNPROVEN && i.trackers().stream().noneMatch(VrrpSnapshot.Tracker::fault)) {
+      // A peer that fell silent together with this link may have lost its power.
+      return ProblemCode.INSTANCE_FAULT.of(
+          subject,
+          "%s; no other master is seen on %s, so the VIPs may have no director, but that network is not known to reach the peer"
+              .formatted(summary, path.device()),
+          "restore the link of %s; if the peer stays off, write 'interface %s' in the instance, and use that file on the peer before it starts"
+              .formatted(i.interfaceName(), path.device()));
+    }
+    boolean yields = path != null && path.verdict() == Verdict.YIELDS;
+    return ProblemCode.INSTANCE_FAULT
+        .of(
+            subject,
+            summary + (yields ? "; another machine has the VIPs" : ""),
+            "fix the interface or the tracker; 'sluice why instance " + i.name() + "' has details")
+        .criticalIf(abandoned && !yields);
   }
 }

@@ -110,6 +110,8 @@ public record VrrpInstance(
    *     dont_track_primary}
    * @param syncDaemonInterface the interface of the old keyword that requests the IPVS sync daemon,
    *     or null if it is absent
+   * @param secondPath the interface of the VIPs, on which the election continues if the interface
+   *     that a {@code cluster} block has chosen fails; null if the instance has no second path
    */
   public record Link(
       @SetBy("interface") @Nullable String interfaceName,
@@ -118,7 +120,8 @@ public record VrrpInstance(
       @SetBy("dont_track_primary") boolean trackPrimary,
       @SetBy("linkbeat_use_polling") boolean linkbeatPolling,
       boolean promoteSecondaries,
-      @SetBy("lvs_sync_daemon_interface") @Nullable String syncDaemonInterface) {}
+      @SetBy("lvs_sync_daemon_interface") @Nullable String syncDaemonInterface,
+      @SetBy("interface") @Nullable String secondPath) {}
 
   /**
    * The source and the destinations of adverts.

@@ -69,7 +69,7 @@ public final class ClusterBlock {
       return new Cluster(key, b.directors, null);
     }
     var instances = new ClusterInstanceDefaults(member, config, context);
-    config.instances.values().forEach(instances::apply);
+    instances.apply(config.instances.values());
     for (TrackProgramBuilder program : config.trackers.programs.values()) {
       program.applyDefaultAddress(member.address(), context);
     }

@@ -32,8 +32,11 @@ import java.math.BigInteger;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -77,7 +80,51 @@ public final class ClusterInstanceDefaults {
     this.context = context;
   }
 
-  public void apply(VrrpInstanceBuilder b) {
+  /** Applies the defaults to all instances of the file. */
+  public void apply(Collection<VrrpInstanceBuilder> instances) {
+    Set<String> withOwnInterface =
+        instances.stream().filter(b -> b.has(INTERFACE)).map(b -> b.name).collect(Collectors.toSet());
+    instances.forEach(this::apply);
+    // An interface with a VIP is more than a cable between the directors: its loss stays a fault.
+    Set<String> withVips = new HashSet<>();
+    instances.forEach(b -> devicesOfVips(b).forEach(withVips::add));
+    Set<String> candidates =
+        instances.stream()
+            .filter(b -> b.has(INTERFACE) && !withOwnInterface.contains(b.name))
+            .filter(b -> !withVips.contains(b.get(INTERFACE).text()))
+            // Copies would hide a network that rejects the virtual MAC.
+            .filter(b -> !b.addresses.isEmpty() && !b.has(USE_VMAC) && !b.has(USE_IPVLAN))
+            .map(b -> b.name)
+            .collect(Collectors.toSet());
+    for (VrrpInstanceBuilder b : instances) {
+      // The adverts of any other member would keep the group from a peer that still has its link.
+      if (!localDirector.peers().isEmpty()
+          && candidates.contains(b.name)
+          && groupMembers(b).allMatch(candidates::contains)) {
+        b.secondPath = b.addresses.getFirst().device();
+        context
+            .reader()
+            .expanded()
+            .addDefault(b, "# with the cluster block, adverts have a second path on " + b.secondPath);
+      }
+    }
+  }
+
+  private static Stream<String> devicesOfVips(VrrpInstanceBuilder b) {
+    String own = Objects.requireNonNullElse(BasicInstanceKeywords.interfaceName(b), "");
+    return Stream.of(b.addresses, b.excluded, b.addressesWithErrors)
+        .flatMap(List::stream)
+        .map(vip -> Objects.requireNonNullElse(vip.device(), own));
+  }
+
+  private Stream<String> groupMembers(VrrpInstanceBuilder b) {
+    return groups.stream()
+        .map(group -> group.concat(MEMBERS).stream().map(ConfigToken::text).toList())
+        .filter(members -> members.contains(b.name))
+        .flatMap(List::stream);
+  }
+
+  private void apply(VrrpInstanceBuilder b) {
     refuseMovingDirectorAddress(b);
     if (b.peers.isEmpty()
         || !b.has(UNICAST_SRC_IP)

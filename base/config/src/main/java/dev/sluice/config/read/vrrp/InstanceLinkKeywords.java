@@ -69,7 +69,7 @@ final class InstanceLinkKeywords {
 
   private InstanceLinkKeywords() {}
 
-  static VrrpInstance.Link build(ParsedValues b, @Nullable VirtualMac vmac) {
+  static VrrpInstance.Link build(VrrpInstanceBuilder b, @Nullable VirtualMac vmac) {
     return new VrrpInstance.Link(
         BasicInstanceKeywords.interfaceName(b),
         vmac,
@@ -77,7 +77,8 @@ final class InstanceLinkKeywords {
         !b.get(DONT_TRACK_PRIMARY),
         b.get(POLL_CARRIER),
         b.get(PROMOTE_SECONDARIES),
-        b.find(LVS_SYNC_DAEMON_INTERFACE));
+        b.find(LVS_SYNC_DAEMON_INTERFACE),
+        b.secondPath);
   }
 
   private static VmacAndIpvlanOptionsType.Value recordVmacLocation(

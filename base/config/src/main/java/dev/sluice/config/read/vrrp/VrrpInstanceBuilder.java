@@ -30,6 +30,9 @@ public final class VrrpInstanceBuilder extends BlockValues {
    */
   boolean onDirectorInterface;
 
+  /** The interface of the VIPs if adverts have a second path there, or null. */
+  @Nullable String secondPath;
+
   final List<VirtualAddress> addresses = new ArrayList<>();
   final List<VirtualAddress> excluded = new ArrayList<>();
   final Set<String> seenAddresses = new HashSet<>();

@@ -1,0 +1,47 @@
+package dev.sluice.vrrp.copy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.sluice.vrrp.copy.SecondPathProofs.Answer;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** V-97a. */
+class SecondPathProofsTest {
+  private static final long SECOND = 1_000_000_000L;
+  private static final InetAddress PEER = InetAddress.ofLiteral("198.51.100.12");
+
+  private final List<Set<String>> stored = new ArrayList<>();
+  private final SecondPathProofs proofs = new SecondPathProofs(stored::add);
+
+  @Test
+  void arpProvesNothingForIpv6OrForAnotherNetwork() {
+    proofs.onAnswer("eth0", PEER, Answer.ARP, 0);
+    assertThat(proofs.isProven("eth0", PEER, true)).isTrue();
+    assertThat(proofs.isProven("eth0", PEER, false)).isFalse();
+    assertThat(proofs.isProven("eth2", PEER, true)).isFalse();
+  }
+
+  @Test
+  void aProofSurvivesThePeersDeathButNotItsSilenceWhileItRuns() {
+    proofs.onAnswer("eth0", PEER, Answer.REPLY, 0);
+    proofs.onPeerRunning("eth0", PEER, 4 * SECOND);
+    assertThat(proofs.isProven("eth0", PEER, false)).isTrue();
+    proofs.onPeerRunning("eth0", PEER, 6 * SECOND);
+    assertThat(proofs.isProven("eth0", PEER, true)).isFalse();
+    assertThat(stored.getLast()).isEmpty();
+  }
+
+  @Test
+  void aProofIsStoredOnceAndSurvivesARestart() {
+    proofs.onAnswer("eth0", PEER, Answer.REPLY, 0);
+    proofs.onAnswer("eth0", PEER, Answer.REPLY, SECOND);
+    assertThat(stored).containsExactly(Set.of("eth0 198.51.100.12 REPLY"));
+    var next = new SecondPathProofs(stored::add);
+    next.restore(stored.getLast(), 0);
+    assertThat(next.isProven("eth0", PEER, false)).isTrue();
+  }
+}
