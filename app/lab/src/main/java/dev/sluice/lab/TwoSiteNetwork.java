@@ -185,6 +185,11 @@ public final class TwoSiteNetwork {
    * socket are inserted into the file.
    */
   public List<LabDirector> start(String clusterFile) {
+    return start(clusterFile, Map.of());
+  }
+
+  /** Does the same, but starts some directors with the launchers of other builds. */
+  public List<LabDirector> start(String clusterFile, Map<LabHost, Path> otherBuilds) {
     Path socket = new LabBirdDaemon(north.directors.getFirst()).socket();
     String file =
         clusterFile
@@ -198,7 +203,8 @@ public final class TwoSiteNetwork {
         if (clusterFile.contains("announce {")) {
           startBird(site, host);
         }
-        directors.put(host, LabDirector.sluice(host, launcher, file).start());
+        Path build = otherBuilds.getOrDefault(host, launcher);
+        directors.put(host, LabDirector.sluice(host, build, file).start());
       }
     }
     return List.copyOf(directors.values());

@@ -214,7 +214,8 @@ public final class VirtualSwitch {
     return port(host, "eth0");
   }
 
-  private String port(LabHost host, String device) {
+  /** Returns the name of the port of a host's device, in the switch's own namespace. */
+  public String port(LabHost host, String device) {
     String port = ports.get(host.name() + "/" + device);
     if (port == null) {
       throw new LabException("%s of %s is not joined to %s".formatted(device, host, name));

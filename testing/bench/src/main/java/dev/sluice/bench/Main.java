@@ -14,9 +14,11 @@ import dev.sluice.bench.packet.PacketBench;
 import dev.sluice.bench.redispatch.RedispatchBench;
 import dev.sluice.bench.rig.BenchRun;
 import dev.sluice.bench.rig.EventRange;
+import dev.sluice.bench.rig.FaultOptions;
 import dev.sluice.bench.scale.ScaleBench;
 import dev.sluice.bench.start.StartBench;
 import dev.sluice.bench.sync.SyncBench;
+import dev.sluice.bench.takeover.FaultsBench;
 import dev.sluice.bench.takeover.PairwiseBench;
 import dev.sluice.bench.takeover.TakeoverBench;
 import dev.sluice.bench.traffic.TrafficBench;
@@ -47,12 +49,20 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code --seed}, {@code --first} and {@code --count} choose the events of {@code pairwise}.
  *   <li>{@code load-sync} runs the build of {@code --beside FILE} at the same time, and measures
  *       {@code --after SECONDS,…}.
+ *   <li>{@code faults} plays each row {@code --runs} times for {@code --limit} seconds, and runs
+ *       the build of {@code --beside FILE} as an older peer.
  * </ul>
  */
 public final class Main {
   static final int USAGE = 2;
   private static final int EVENTS = 200;
   private static final int QUICK_EVENTS = 20;
+  private static final int FAULT_SECONDS = 60;
+  private static final int QUICK_FAULT_SECONDS = 20;
+
+  /** The benchmark that compares builds itself, because some of its cells are not numbers. */
+  private static final String FAULTS = "faults";
+
   private static final List<String> DEFAULT_BENCHMARKS = List.of("packet", "config", "start");
 
   /** The benchmarks whose tables plane-packet also prints. A prefix does not select them. */
@@ -82,6 +92,7 @@ public final class Main {
     ALL.put("load-log", ConnectionLogBench::run);
     ALL.put("takeover", TakeoverBench::run);
     ALL.put("pairwise", PairwiseBench::run);
+    ALL.put(FAULTS, FaultsBench::run);
     ALL.put("sync", SyncBench::run);
     ALL.put("vrrp-outage", OutageBench::run);
     ALL.put("redispatch-deaths", RedispatchBench::deaths);
@@ -113,22 +124,36 @@ public final class Main {
       fail("--beside " + beside + " is not a program: name one such as /usr/bin/sluice");
     }
     List<Integer> after = seconds(arguments, "--after");
-    if ((beside != null || !after.isEmpty())
+    boolean faults = arguments.contains(FAULTS);
+    if (((beside != null && !faults) || !after.isEmpty())
         && (other != null || !arguments.contains("load-sync"))) {
-      fail("--beside and --after are options of load-sync, and do not combine with --against");
+      fail(
+          "--beside and --after are options of load-sync, and do not combine with --against;"
+              + " faults also takes --beside");
     }
+    if (!faults && (arguments.contains("--runs") || arguments.contains("--limit"))) {
+      fail("--runs and --limit are options of faults");
+    }
+    if (faults && other != null && !Files.isExecutable(other.resolve("sluice"))) {
+      fail("--against " + other + " has no program 'sluice': name a checkout that is built");
+    }
+    var faultOptions =
+        new FaultOptions(
+            number(arguments, "--runs", 1),
+            number(arguments, "--limit", quick ? QUICK_FAULT_SECONDS : FAULT_SECONDS),
+            other);
     List<String> rows = only == null ? List.of() : List.of(only.split(","));
     var piece =
         new EventRange(
             number(arguments, "--seed", 1),
             number(arguments, "--first", 1),
             number(arguments, "--count", quick ? QUICK_EVENTS : EVENTS));
-    BenchRun run = new BenchRun(root, launcher, quick, System.out, piece, rows, beside, after);
+    BenchRun run = new BenchRun(root, launcher, quick, System.out, piece, rows, beside, after, faultOptions);
     for (String name :
         (arguments.isEmpty() ? DEFAULT_BENCHMARKS : arguments)
             .stream().flatMap(Main::named).toList()) {
       System.out.printf("%n## %s%n%n", name);
-      if (other == null) {
+      if (other == null || name.equals(FAULTS)) {
         ALL.getOrDefault(name, _ -> {}).accept(run);
       } else {
         new BuildComparison(run, other).measure(name);

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param beside the launcher of another build that runs at the same time, or null
  * @param after the seconds of load after which to measure, in ascending order, or empty for the
  *     default
+ * @param faults the options that only the benchmark {@code faults} has
  */
 public record BenchRun(
     Path root,
@@ -33,11 +34,12 @@ public record BenchRun(
     EventRange eventRange,
     List<String> only,
     @Nullable Path beside,
-    List<Integer> after) {
+    List<Integer> after,
+    FaultOptions faults) {
 
   /** The same run with the daemons of another build. */
   public BenchRun withLauncher(Path other) {
-    return new BenchRun(root, other, quick, out, eventRange, only, beside, after);
+    return new BenchRun(root, other, quick, out, eventRange, only, beside, after, faults);
   }
 
   /** Whether the row with this name is to be measured. */

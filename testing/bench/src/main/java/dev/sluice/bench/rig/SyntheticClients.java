@@ -4,18 +4,21 @@ import dev.sluice.lab.Await;
 import dev.sluice.lab.Lab;
 import dev.sluice.lab.LabDirector;
 import dev.sluice.lab.LenientJson;
+import dev.sluice.lab.VirtualSwitch;
 import dev.sluice.linux.NetworkNamespace;
 import dev.sluice.linux.socket.PacketSocket;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 
 /**
- * A load generator that fakes TCP connections or UDP flows to {@link DaemonPair#LOAD_VIP} at a
+ * A load generator that fakes TCP connections or UDP flows to a VIP at a
  * constant rate. A thread of its own writes raw frames straight into a director's switch port, and
  * ignores replies. The load therefore costs little beyond the director's own work.
  */
@@ -33,7 +36,7 @@ public final class SyntheticClients implements AutoCloseable {
   /** The network has room for four million clients. */
   private static final int FIRST_CLIENT = 0x64400001;
 
-  private static final byte[] VIP = InetAddress.ofLiteral(DaemonPair.LOAD_VIP).getAddress();
+  private static final int SCANNED_PORTS = 1024;
   private static final long BATCH_NANOS = 10_000_000;
 
   /** What each client does. */
@@ -42,6 +45,10 @@ public final class SyntheticClients implements AutoCloseable {
     SHORT_TCP,
     /** Opens a TCP connection, and leaves it open. */
     OPEN_TCP,
+    /** Sends only a SYN, as a forged client does. */
+    SYN,
+    /** Sends only a SYN, each time to the next of the 1,024 ports from the load's port on. */
+    PORT_SCAN,
     /** Sends one datagram. */
     UDP
   }
@@ -65,6 +72,7 @@ public final class SyntheticClients implements AutoCloseable {
   }
 
   private final Load load;
+  private final byte[] vip;
   private final PacketSocket socket;
   private final Map<LabDirector, SwitchPort> ports;
   private final MemorySegment memory = Arena.ofAuto().allocate(LENGTH);
@@ -73,13 +81,19 @@ public final class SyntheticClients implements AutoCloseable {
   private volatile SwitchPort target;
   private volatile long opened;
 
-  /** Starts sending to the pair's director a. */
+  /** Starts sending to {@link DaemonPair#LOAD_VIP} at the pair's director a. */
   public SyntheticClients(DaemonPair pair, Load load) {
+    this(pair.lan, List.of(pair.a, pair.b), DaemonPair.LOAD_VIP, load);
+  }
+
+  /** Starts sending to the first of these directors, whose eth0 is joined to the switch. */
+  public SyntheticClients(VirtualSwitch lan, List<LabDirector> directors, String vip, Load load) {
     this.load = load;
-    this.target = SwitchPort.of(pair.a);
-    this.ports = Map.of(pair.a, target, pair.b, SwitchPort.of(pair.b));
+    this.vip = InetAddress.ofLiteral(vip).getAddress();
+    this.ports = directors.stream().collect(Collectors.toMap(each -> each, SwitchPort::of));
+    this.target = Objects.requireNonNull(ports.get(directors.getFirst()));
     try {
-      this.socket = NetworkNamespace.in(pair.lan.namespaceFile(), PacketSocket::open);
+      this.socket = NetworkNamespace.in(lan.namespaceFile(), PacketSocket::open);
     } catch (Exception e) {
       throw new IllegalStateException("cannot open a packet socket on the lab's switch", e);
     }
@@ -110,7 +124,7 @@ public final class SyntheticClients implements AutoCloseable {
       }
       if (n < load.connections()) {
         send(n, SYN);
-        if (load.kind() != Kind.UDP) {
+        if (load.kind() == Kind.SHORT_TCP || load.kind() == Kind.OPEN_TCP) {
           send(n, ACK);
         }
         opened = n + 1;
@@ -128,10 +142,11 @@ public final class SyntheticClients implements AutoCloseable {
     frame.clear().putShort((short) (to.mac() >> 32)).putInt((int) to.mac());
     frame.putShort((short) 0x0200).putInt(0x99).putShort((short) 0x0800);
     frame.putInt(0x45000000 | (LENGTH - IP)).putInt(0).put((byte) 64).put(protocol);
-    frame.putShort((short) 0).putInt(FIRST_CLIENT + (int) (connection % load.addresses())).put(VIP);
+    frame.putShort((short) 0).putInt(FIRST_CLIENT + (int) (connection % load.addresses())).put(vip);
     frame.putShort(IP + 10, checksum(IP, TRANSPORT, 0));
     frame.putShort((short) (1024 + connection / load.addresses() % 64_000));
-    frame.putShort((short) load.port());
+    long portOffset = load.kind() == Kind.PORT_SCAN ? connection % SCANNED_PORTS : 0;
+    frame.putShort((short) (load.port() + portOffset));
     if (udp) {
       frame.putShort((short) (LENGTH - TRANSPORT));
     } else {

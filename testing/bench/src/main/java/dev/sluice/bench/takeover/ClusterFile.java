@@ -25,7 +25,7 @@ final class ClusterFile {
 
   /** The file in which the first server of each service has this weight. */
   static String text(Family directors, List<Service> services, Path key, int weight) {
-    var text = new StringBuilder(Configurations.cluster(directors, key));
+    var text = new StringBuilder(Configurations.cluster(directors.front, key));
     for (Family family : Family.values()) {
       // No server has the address .9, so full NAT always finds a local address that moves.
       List<String> vips =
@@ -36,7 +36,7 @@ final class ClusterFile {
                       .map(Service::vip))
               .distinct()
               .toList();
-      text.append(Configurations.instance(family, "", vips));
+      text.append(Configurations.instance(family, "", vips, false));
     }
     services.forEach(service -> text.append(virtualServer(service, weight)));
     return text.toString();

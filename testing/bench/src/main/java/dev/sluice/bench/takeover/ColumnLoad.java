@@ -8,6 +8,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 
 /**
@@ -31,18 +32,27 @@ final class ColumnLoad extends Load {
   record Service(
       MatrixColumn column, InetSocketAddress address, IntFunction<InetAddress> clients) {}
 
+  private final int rate;
+  private final Consumer<Client> onEnd;
   private List<Service> services = List.of();
   private int rounds;
 
   ColumnLoad(TrafficLoop loop, Duration timeout) {
+    this(loop, timeout, RATE, _ -> {});
+  }
+
+  /** A load with another rate, which passes each client to {@code onEnd} when it has ended. */
+  ColumnLoad(TrafficLoop loop, Duration timeout, int rate, Consumer<Client> onEnd) {
     super(loop, timeout);
+    this.rate = rate;
+    this.onEnd = onEnd;
   }
 
   /** Begins to ask these services, and returns the tally. */
   Tally start(List<Service> asked) {
     long columns = asked.stream().map(Service::column).distinct().count();
     services = asked;
-    Tally first = startEvery(Duration.ofSeconds(1).toNanos() * asked.size() / (RATE * columns));
+    Tally first = startEvery(Duration.ofSeconds(1).toNanos() * asked.size() / (rate * columns));
     for (int i = 0; i < KEPT_ALIVE; i++) {
       services.forEach(service -> open(service, Kind.KEEP_ALIVE));
     }
@@ -69,6 +79,7 @@ final class ColumnLoad extends Load {
 
   @Override
   void onClosed(Client client) {
+    onEnd.accept(client);
     if (client.connection.kind() == Kind.KEEP_ALIVE) {
       // Reconnect after a delay, or a refused connection would be replaced in an endless loop.
       laterUnlessStopped(

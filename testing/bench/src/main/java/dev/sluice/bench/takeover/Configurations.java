@@ -8,6 +8,9 @@ import java.util.List;
  * keepalived with HAProxy as the reference. {@link ClusterFile} reuses some of the blocks.
  */
 final class Configurations {
+  /** The address prefix of a cable between the directors' eth2, which only they use. */
+  static final String CABLE = "10.99.0.";
+
   private Configurations() {}
 
   /**
@@ -15,9 +18,15 @@ final class Configurations {
    * directors know each other by the first family.
    */
   static String sluice(List<Family> families, List<MatrixColumn> columns, Path key, int weight) {
-    var text = new StringBuilder(cluster(families.getFirst(), key));
+    return sluice(families, columns, key, weight, false);
+  }
+
+  /** The same file, but with {@code cable} the directors know each other by the {@link #CABLE}. */
+  static String sluice(
+      List<Family> families, List<MatrixColumn> columns, Path key, int weight, boolean cable) {
+    var text = new StringBuilder(cluster(cable ? CABLE : families.getFirst().front, key));
     for (Family family : families) {
-      text.append(instance(family, "", List.of(family.vip())));
+      text.append(instance(family, "", List.of(family.vip()), cable));
       for (MatrixColumn column : columns) {
         text.append(
             """
@@ -44,15 +53,15 @@ final class Configurations {
   }
 
   /** With the timers that the {@code cluster} block gives sluice. */
-  static String keepalived(List<Family> families, int priority) {
+  static String keepalived(List<Family> families, int priority, boolean cable) {
     var text = new StringBuilder();
-    String lines = "interface eth0\n  version 3\n  advert_int 0.25\n  priority " + priority;
-    families.forEach(family -> text.append(instance(family, lines, List.of(family.vip()))));
+    String lines = "interface %s\n  version 3\n  advert_int 0.25\n  priority %d".formatted(cable ? "eth2" : "eth0", priority);
+    families.forEach(family -> text.append(instance(family, lines, List.of(family.vip()), cable)));
     return text.toString();
   }
 
-  /** The block that names both directors by their addresses of this family. */
-  static String cluster(Family family, Path key) {
+  /** The block that names both directors by their addresses with this prefix. */
+  static String cluster(String prefix, Path key) {
     return """
     cluster {
       key %s
@@ -60,11 +69,12 @@ final class Configurations {
       director lb2 %2$s12
     }
     """
-        .formatted(key, family.front);
+        .formatted(key, prefix);
   }
 
   /** A family's VRRP instance with further lines, its VIPs and the servers' gateway. */
-  static String instance(Family family, String lines, List<String> vips) {
+  static String instance(Family family, String lines, List<String> vips, boolean cable) {
+    String device = cable ? " dev eth0" : "";
     return """
     vrrp_instance %s {
       virtual_router_id 51
@@ -78,15 +88,15 @@ final class Configurations {
         .formatted(
             family.optionName(),
             lines,
-            String.join("\n    ", vips.stream().map(family::withLength).toList()),
+            String.join("\n    ", vips.stream().map(vip -> family.withLength(vip) + device).toList()),
             family.withLength(family.gateway()));
   }
 
   /**
-   * Returns HAProxy's configuration. HAProxy connects from the director's address with this number,
+   * Returns HAProxy's configuration for the port and the servers of a column. HAProxy connects from the director's address with this number,
    * because the servers treat the VIP as their own address.
    */
-  static String haproxy(List<Family> families, int number) {
+  static String haproxy(List<Family> families, MatrixColumn column, int number) {
     var text =
         new StringBuilder(
             """
@@ -112,10 +122,10 @@ final class Configurations {
               .formatted(
                   family.optionName(),
                   family.vip(),
-                  MatrixColumn.HAPROXY.port(),
-                  MatrixColumn.HAPROXY.server(family, 1),
-                  MatrixColumn.HAPROXY.server(family, 2),
-                  family.front + number));
+                  column.port(),
+                  column.server(family, 1),
+                  column.server(family, 2),
+                  column.serverNetwork(family) + number));
     }
     return text.toString();
   }

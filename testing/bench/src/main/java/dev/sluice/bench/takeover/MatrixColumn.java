@@ -44,7 +44,12 @@ enum MatrixColumn implements Target {
 
   /** The address of a server, numbered from 1. */
   String server(Family family, int number) {
-    return (kind.endsWith("NAT") ? family.back : family.front) + (20 + number);
+    return serverNetwork(family) + (20 + number);
+  }
+
+  /** The address prefix of its servers. */
+  String serverNetwork(Family family) {
+    return kind.endsWith("NAT") ? family.back : family.front;
   }
 
   @Override

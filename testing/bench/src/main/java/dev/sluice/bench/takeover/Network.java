@@ -126,7 +126,7 @@ final class Network {
    * Moves this thread into the clients' namespace, and raises its priority. Real clients run on
    * other hosts, so a starting daemon must not delay them.
    */
-  private static void enter(LabHost clients) {
+  static void enter(LabHost clients) {
     NetworkNamespace.enter(clients.namespaceFile());
     boolean _ =
         ThreadScheduling.isSafe()

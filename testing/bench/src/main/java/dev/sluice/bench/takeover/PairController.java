@@ -52,6 +52,10 @@ final class PairController {
   private final @Nullable Configuration sluice;
 
   private final Map<LabDirector, LabProcess> proxies = new HashMap<>();
+
+  /** The column whose port and servers HAProxy has. */
+  private MatrixColumn proxied = MatrixColumn.HAPROXY;
+
   private int weight = 1;
 
   private PairController(
@@ -65,24 +69,36 @@ final class PairController {
 
   /** Two directors with sluice, not started yet. */
   static PairController ofSluice(Network network, Path launcher, Configuration configuration) {
+    return ofSluice(network, launcher, launcher, configuration);
+  }
+
+  /** The same, with another build on the backup. */
+  static PairController ofSluice(
+      Network network, Path launcher, Path backupLauncher, Configuration configuration) {
     LabHost first = network.directors.getFirst();
     first.exec(launcher.toString(), "sync-key", key(network).toString());
     String text = configuration.text(key(network), 1);
     return new PairController(
         network,
         LabDirector.sluice(first, launcher, text),
-        LabDirector.sluice(network.directors.getLast(), launcher, text),
+        LabDirector.sluice(network.directors.getLast(), backupLauncher, text),
         configuration);
   }
 
-  /** Two directors with keepalived and HAProxy, not started yet. */
-  static PairController ofHaproxy(Network network) {
+  /**
+   * Two directors with keepalived and HAProxy, not started yet.
+   *
+   * @param cable whether the adverts use the {@link Configurations#CABLE}
+   */
+  static PairController ofHaproxy(Network network, MatrixColumn proxied, boolean cable) {
     List<LabHost> hosts = network.directors;
-    return new PairController(
+    var pair = new PairController(
         network,
-        LabDirector.keepalived(hosts.getFirst(), Configurations.keepalived(network.families, 150)),
-        LabDirector.keepalived(hosts.getLast(), Configurations.keepalived(network.families, 140)),
+        LabDirector.keepalived(hosts.getFirst(), Configurations.keepalived(network.families, 150, cable)),
+        LabDirector.keepalived(hosts.getLast(), Configurations.keepalived(network.families, 140, cable)),
         null);
+    pair.proxied = proxied;
+    return pair;
   }
 
   private static Path key(Network network) {
@@ -194,7 +210,7 @@ final class PairController {
    * Simulates a power cut. The director is isolated first, so nobody notices its stop, which
    * removes the addresses and the data plane.
    */
-  private void cutPower(LabDirector director) {
+  void cutPower(LabDirector director) {
     network.isolate(director.host());
     LabProcess proxy = proxies.remove(director);
     if (proxy != null) {
@@ -203,7 +219,7 @@ final class PairController {
     director.process().terminate(Lab.AWAIT_TIMEOUT);
   }
 
-  private void restorePower(LabDirector director) {
+  void restorePower(LabDirector director) {
     network.readmit(director.host());
     boot(director);
   }
@@ -214,7 +230,7 @@ final class PairController {
       int number = 11 + network.directors.indexOf(host);
       Path file = folder.resolve(host.name() + ".cfg");
       try {
-        Files.writeString(file, Configurations.haproxy(network.families, number));
+        Files.writeString(file, Configurations.haproxy(network.families, proxied, number));
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }

@@ -70,7 +70,7 @@ public final class TakeoverBench {
   }
 
   /** Those that {@code --only} names; all if it names none of them. */
-  private static <T> List<T> selected(BenchRun run, T[] all, Function<T, String> name) {
+  static <T> List<T> selected(BenchRun run, T[] all, Function<T, String> name) {
     List<T> named = Stream.of(all).filter(each -> run.only().contains(name.apply(each))).toList();
     return named.isEmpty() ? List.of(all) : named;
   }

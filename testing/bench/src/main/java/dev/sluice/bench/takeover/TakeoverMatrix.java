@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * traffic runs on the {@link TrafficLoop}.
  */
 final class TakeoverMatrix {
-  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(8);
+  static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(8);
   private static final Duration BEFORE = Duration.ofMillis(1500);
 
   /** Longer than the plane holds resets back, and than a new master waits with its probes. */
@@ -73,7 +73,7 @@ final class TakeoverMatrix {
     }
     pair =
         columns.contains(MatrixColumn.HAPROXY)
-            ? PairController.ofHaproxy(network)
+            ? PairController.ofHaproxy(network, MatrixColumn.HAPROXY, false)
             : PairController.ofSluice(
                 network,
                 run.launcher(),

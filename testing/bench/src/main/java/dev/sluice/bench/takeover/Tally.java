@@ -11,7 +11,7 @@ import java.util.Map;
  * then, only the thread of the {@link TrafficLoop} may access it.
  */
 final class Tally {
-  private static final long SLOW_NANOS = 1000 * TrafficLoop.MILLISECOND;
+  static final long SLOW_NANOS = 1000 * TrafficLoop.MILLISECOND;
 
   /** How a request fails. */
   enum Outcome {
@@ -91,6 +91,10 @@ final class Tally {
     List<Failure> all = cells.values().stream().flatMap(cell -> cell.failures.stream()).toList();
     cells.values().forEach(cell -> cell.failures.clear());
     return all;
+  }
+
+  int failures() {
+    return cells.values().stream().mapToInt(cell -> cell.failures.size()).sum();
   }
 
   int requests() {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.bench.rig.BenchRun;
 import dev.sluice.bench.rig.EventRange;
+import dev.sluice.bench.rig.FaultOptions;
 import dev.sluice.lab.ExternalCommand;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +32,7 @@ class PairwiseTest {
     assumeTrue(Files.exists(ROOT.resolve(".build/stamp")), "needs a build: ./dev build");
     var run =
         new BenchRun(
-            ROOT, ROOT.resolve("sluice"), false, System.out, SLICE, List.of(), null, List.of());
+            ROOT, ROOT.resolve("sluice"), false, System.out, SLICE, List.of(), null, List.of(), new FaultOptions(1, 1, null));
     List<FailureClassifier.Finding> findings = PairwiseBench.play(run);
     assertThat(findings.stream().limit(10))
         .as("the first of %d findings; .build/pairwise has all, and the logs", findings.size())
