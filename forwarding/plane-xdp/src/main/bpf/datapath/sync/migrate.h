@@ -147,6 +147,16 @@ __noinline int migrate_join(struct flow *flow, struct migrated_conn *copy, struc
 	return 0;
 }
 
+/* Both flags together make the daemon report an entry that has not changed (ConnectionChangeTracker.java). */
+__noinline int sync_flag_repeat(struct conn *conn)
+{
+	if (conn) {
+		sync_flag_change(conn, false);
+		sync_flag_change(conn, true);
+	}
+	return 0;
+}
+
 /*
  * Writes the state, the time and the stamp into an entry that stays. Returns 0 if a packet has just changed its state.
  */
@@ -154,29 +164,28 @@ __noinline int migrate_update(struct flow *flow, struct migrated_conn *copy, str
 			      __u32 meta, __u32 has_update)
 {
 	__u64 stamp = conn_stamp(conn);
+	bool seen_since;
 
 	if (!flow || !copy || !conn)
 		return 0;
 	conn_set_state(conn, meta, copy->state & STATE_MASK);
 	if (conn_state(READ_ONCE(conn->meta)) != copy->state)
 		return 0;
+	seen_since = (__s32)(copy->last_seen - READ_ONCE(conn->last_seen)) <= (__s32)(config.half_second / 16);
 	WRITE_ONCE(conn->last_seen, flow->last_seen);
 	/* A SYN takes no lock, and may have renewed the stamp by now. */
 	if (flow->stamp != stamp)
 		conn_set_stamp(conn, flow->stamp);
 	/* A record says too little to stand in for this director's own report. */
-	if (copy->kind != MIGRATED_RECORDED && has_update)
-		sync_flag_change(conn, false);
-	/* With both flags, the entry is reported even if it has not changed (migrate_correct_peer()). */
-	if (migrate_is_from_peer(copy))
-		sync_flag_change(conn, true);
+	if (copy->kind != MIGRATED_RECORDED)
+		sync_flag_change(conn, !has_update);
+	/* A peer that gets only the server's packets awaits the end of a handshake that has passed here. */
+	else if (seen_since && flow->stamp != stamp && state_is_established(copy->state))
+		sync_flag_repeat(conn);
 	return 1;
 }
 
-/*
- * Has the entry sent again if it proves a peer's copy outdated, or its reset forged. Both flags together make the
- * daemon report an entry that has not changed (ConnectionChangeTracker.java).
- */
+/* Has the entry sent again if it proves a peer's copy outdated, or its reset forged. */
 __noinline int migrate_correct_peer(struct migrated_conn *copy, struct conn *conn, __u32 same)
 {
 	__u64 stamp = conn_stamp(conn);
@@ -191,8 +200,7 @@ __noinline int migrate_correct_peer(struct migrated_conn *copy, struct conn *con
 					     state_is_established(conn_state(meta)))) {
 		if (conn_state(meta) == ST_UDP_NEW) /* which is never reported */
 			conn_set_state(conn, meta, ST_UDP);
-		sync_flag_change(conn, false);
-		sync_flag_change(conn, true);
+		sync_flag_repeat(conn);
 	}
 	return 0;
 }
