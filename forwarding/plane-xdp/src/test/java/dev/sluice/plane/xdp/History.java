@@ -323,7 +323,10 @@ final class History {
     }
   }
 
-  /** A live entry loses its local port only if another connection has taken the slot. */
+  /**
+   * A live or half-closed entry loses its local port only if another connection has taken the slot.
+   * With many ports, an end may also be sent ahead of its port.
+   */
   void onCopy(SyncedConnection c) {
     // No packet shows the ports that the SYN proxy has with NAT.
     if (setup.method == ForwardingMethod.NAT
@@ -332,7 +335,10 @@ final class History {
     }
     if ((setup.method == ForwardingMethod.FULLNAT || proxied.contains(endOf(c)))
         && !(c.detail() instanceof SyncedConnection.LocalPort)
-        && (c.state() == ConnectionState.CLOSE_WAIT || c.state().isHandshake() || c.idle() < 0)) {
+        && (c.state() == ConnectionState.CLOSE_WAIT
+            || (c.state() == ConnectionState.FIN_WAIT && !setup.has(Trait.MANY_PORTS))
+            || c.state().isHandshake()
+            || c.idle() < 0)) {
       judge.events.onPortConflict(endOf(c), endOf(c));
     }
   }

@@ -471,7 +471,9 @@ public final class XdpConnectionStore implements ConnectionStore {
                 entry.clientPort(),
                 entry.state(),
                 (int) (millis / 10),
-                halfOpenPort(entry, server),
+                server.method() == ForwardingMethod.FULLNAT
+                    ? portFinder.find(halfOpenKey(entry), true, entry.way(), server, null)
+                    : null,
                 stamp);
         if (isUnchanged(entry)) {
           found.add(handshake);
@@ -494,12 +496,6 @@ public final class XdpConnectionStore implements ConnectionStore {
   private long halfOpenKey(ConnectionTable.Entry entry) {
     return SharedMemory.getLong(
         maps.halfOpenConnections, entry.way() * Layout.Conn.SIZE + Layout.Conn.KEY);
-  }
-
-  private @Nullable LocalPort halfOpenPort(ConnectionTable.Entry entry, Server server) {
-    return server.method() == ForwardingMethod.FULLNAT
-        ? portFinder.find(halfOpenKey(entry), true, entry.way(), server, null)
-        : null;
   }
 
   /**
