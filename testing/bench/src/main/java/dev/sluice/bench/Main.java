@@ -148,7 +148,8 @@ public final class Main {
             number(arguments, "--seed", 1),
             number(arguments, "--first", 1),
             number(arguments, "--count", quick ? QUICK_EVENTS : EVENTS));
-    BenchRun run = new BenchRun(root, launcher, quick, System.out, piece, rows, beside, after, faultOptions);
+    BenchRun run =
+        new BenchRun(root, launcher, quick, System.out, piece, rows, beside, after, faultOptions);
     for (String name :
         (arguments.isEmpty() ? DEFAULT_BENCHMARKS : arguments)
             .stream().flatMap(Main::named).toList()) {

@@ -17,8 +17,7 @@ final class SecondPathFile {
   private final StateFile file;
 
   /** The proofs that VRRP has reported since the last {@link #tick}, or null. */
-  private final AtomicReference<@Nullable Set<String>> unsaved =
-      new AtomicReference<>();
+  private final AtomicReference<@Nullable Set<String>> unsaved = new AtomicReference<>();
 
   SecondPathFile(RuntimeDir runtime) {
     file =

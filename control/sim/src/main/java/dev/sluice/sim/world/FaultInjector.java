@@ -138,7 +138,9 @@ final class FaultInjector {
       case TABLES_REFUSED -> host.refuseTables(on);
       case PLANE_REFUSED -> host.refusePlane(on);
       case FORWARDING_OFF -> host.ipForwarding(!on);
-      case SYN_FLOOD -> host.flood(on ? world.layout().serviceAt(world.layout().virtualAddresses().getFirst()) : null);
+      case SYN_FLOOD ->
+          host.flood(
+              on ? world.layout().serviceAt(world.layout().virtualAddresses().getFirst()) : null);
       case DISK_FULL -> host.diskFull(on);
       case CLOCK_STEP -> host.stepWallClock(fault.detail() * (begins ? 1000L : -1000L));
       case SWITCHOVER, DRAIN, DRAIN_SITE -> issueHandover(host, fault, begins);

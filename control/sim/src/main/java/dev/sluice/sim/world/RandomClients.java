@@ -148,7 +148,8 @@ final class RandomClients extends SimulatedClients {
             nextNumber(), random.nextInt(SimulatedNetwork.GATEWAYS), anyService());
     boolean busy = random.nextInt(5) < 2 || pace > 1;
     connection.intervalNanos = busy ? BUSY_INTERVAL_NANOS : 12 * SimulationTime.SECOND;
-    connection.closesAt = world.now() + random.nextLong((busy ? 10 : 25) * SimulationTime.SECOND / pace);
+    connection.closesAt =
+        world.now() + random.nextLong((busy ? 10 : 25) * SimulationTime.SECOND / pace);
     begin(connection);
   }
 

@@ -175,8 +175,7 @@ public abstract sealed class SimulatedClients implements SimulationWatcher
     boolean opens = connection.isNew() || connection.isUdp();
 
     switch (verdict) {
-      case MemoryPlaneVerdict.Forwarded(var server)
-          when !routes(connection, via, server) -> {
+      case MemoryPlaneVerdict.Forwarded(var server) when !routes(connection, via, server) -> {
         if (opens) {
           fail(connection, Cause.NOT_ROUTED, server);
         } else {

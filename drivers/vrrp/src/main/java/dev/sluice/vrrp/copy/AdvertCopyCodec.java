@@ -98,8 +98,8 @@ public final class AdvertCopyCodec {
   /** Makes a filter require one of the local key IDs in the datagram that begins at an offset. */
   public SocketFilter filterByKeys(SocketFilter filter, int datagramOffset) {
     return filter.anyWord(
-            KEY_ID_OFFSETS.stream().map(offset -> datagramOffset + offset).toList(),
-            keys.stream().map(Key::id).toList());
+        KEY_ID_OFFSETS.stream().map(offset -> datagramOffset + offset).toList(),
+        keys.stream().map(Key::id).toList());
   }
 
   /**

@@ -441,7 +441,8 @@ final class AdvertCopyTransport {
   }
 
   /** Returns the instance whose socket would have received the decoded advert, or null. */
-  static @Nullable RunningInstance findRecipient(List<RunningInstance> instances, AdvertDecoder decoder) {
+  static @Nullable RunningInstance findRecipient(
+      List<RunningInstance> instances, AdvertDecoder decoder) {
     InetAddress destination = decoder.destination();
     for (RunningInstance instance : instances) {
       AdvertSocket advertSocket = instance.socket;
@@ -462,7 +463,8 @@ final class AdvertCopyTransport {
     if (instance.copies.arrivals.matchDirect(source, advert.priority(), arrivedNanos)) {
       return true;
     }
-    boolean matched = instance.secondPath.arrivals.matchDirect(source, advert.priority(), arrivedNanos);
+    boolean matched =
+        instance.secondPath.arrivals.matchDirect(source, advert.priority(), arrivedNanos);
     if (matched) {
       recordDirect(instance, advert, arrivedNanos); // The copy over UDP is a duplicate, too.
     }

@@ -78,7 +78,9 @@ final class SecondPathSocket implements AutoCloseable {
     }
   }
 
-  /** Keeps all frames from the VRRP thread, except those with our keys, and ARP of these senders. */
+  /**
+   * Keeps all frames from the VRRP thread, except those with our keys, and ARP of these senders.
+   */
   void filter(AdvertCopyCodec codec, List<InetAddress> arpSenders) {
     datagrams.socket.attachFilter(codec.filterByKeys(new SocketFilter(), DATAGRAM_OFFSET));
     List<Integer> words =

@@ -202,9 +202,10 @@ final class SecondPathTransport {
   }
 
   /**
-   * Updates an instance's peers, and returns the status of its interface without the faults that the second path makes up
-   * for. While the link is lost, the instance keeps its source address and its socket, because some
-   * network managers remove the addresses of an interface that has no carrier.
+   * Updates an instance's peers, and returns the status of its interface without the faults that
+   * the second path makes up for. While the link is lost, the instance keeps its source address and
+   * its socket, because some network managers remove the addresses of an interface that has no
+   * carrier.
    */
   InterfaceStatus relieve(RunningInstance instance, InterfaceStatus status) {
     attach(instance);

@@ -256,7 +256,10 @@ final class HistoryDaemon implements SyncLinkEnvironment {
             c.server().real(),
             c.idle(),
             c.stamp(),
-            c.detail() instanceof SyncedConnection.LocalPort local ? ", from %s:%d to port %d".formatted(local.address().getHostAddress(), local.port(), local.serverPort()) : "",
+            c.detail() instanceof SyncedConnection.LocalPort local
+                ? ", from %s:%d to port %d"
+                    .formatted(local.address().getHostAddress(), local.port(), local.serverPort())
+                : "",
             director.entryFor(c).map(e -> e.state() + " at " + e.real()).orElse("no entry"));
   }
 

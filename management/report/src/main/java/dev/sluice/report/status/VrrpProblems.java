@@ -124,7 +124,9 @@ final class VrrpProblems {
             : "the election with %s continues on %s, but a failover would break connections"
                 .formatted(list(path.answering()), path.device());
     return onSecondPath(
-        i, "%s has lost %s, which carries its adverts: %s".formatted(i.name(), i.interfaceName(), peers));
+        i,
+        "%s has lost %s, which carries its adverts: %s"
+            .formatted(i.name(), i.interfaceName(), peers));
   }
 
   private static Problem linkSilent(VrrpSnapshot.Instance i, VrrpSnapshot.SecondPath path) {
@@ -156,7 +158,9 @@ final class VrrpProblems {
             + i.state()
             + (i.faults().isEmpty() ? "" : ": " + String.join("; ", i.faults()));
     VrrpSnapshot.SecondPath path = i.adverts().copies().secondPath();
-    if (path != null && path.verdict() == Verdict.UNPROVEN && i.trackers().stream().noneMatch(VrrpSnapshot.Tracker::fault)) {
+    if (path != null
+        && path.verdict() == Verdict.UNPROVEN
+        && i.trackers().stream().noneMatch(VrrpSnapshot.Tracker::fault)) {
       // A peer that fell silent together with this link may have lost its power.
       return ProblemCode.INSTANCE_FAULT.of(
           subject,

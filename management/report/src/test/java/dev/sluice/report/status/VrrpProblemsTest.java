@@ -21,9 +21,31 @@ class VrrpProblemsTest {
     var copies = new VrrpSnapshot.Copies(null, 8849, List.of(), List.of(), List.of(), path);
     Duration interval = Duration.ofSeconds(1);
     var instance =
-        new VrrpSnapshot.Instance("web", state, 51, 3, "eth1", null, 150, 150, "", List.of(), List.of(), null, 0,
-            interval, interval, true, null, Instant.EPOCH, null, Map.of(), List.of(), List.of(),
-            VrrpSnapshot.Election.none(), new VrrpSnapshot.Lease(0, false),
+        new VrrpSnapshot.Instance(
+            "web",
+            state,
+            51,
+            3,
+            "eth1",
+            null,
+            150,
+            150,
+            "",
+            List.of(),
+            List.of(),
+            null,
+            0,
+            interval,
+            interval,
+            true,
+            null,
+            Instant.EPOCH,
+            null,
+            Map.of(),
+            List.of(),
+            List.of(),
+            VrrpSnapshot.Election.none(),
+            new VrrpSnapshot.Lease(0, false),
             new VrrpSnapshot.Adverts(true, 0, 0, copies, Map.of()));
     return VrrpProblems.of(
         new VrrpSnapshot(List.of(instance), List.of(), List.of(), false, Map.of()), _ -> false);
@@ -41,7 +63,8 @@ class VrrpProblemsTest {
       VrrpState state, Verdict verdict, boolean peerAnswers, Severity severity, String text) {
     List<InetAddress> peers =
         peerAnswers ? List.of(InetAddress.ofLiteral("198.51.100.12")) : List.of();
-    List<Problem> found = problems(state, new VrrpSnapshot.SecondPath("eth0", verdict, peers, peers));
+    List<Problem> found =
+        problems(state, new VrrpSnapshot.SecondPath("eth0", verdict, peers, peers));
     assertThat(found).extracting(Problem::severity).containsExactly(severity);
     assertThat(found.getFirst().summary()).contains(text);
   }

@@ -18,9 +18,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 
 /**
- * A load generator that fakes TCP connections or UDP flows to a VIP at a
- * constant rate. A thread of its own writes raw frames straight into a director's switch port, and
- * ignores replies. The load therefore costs little beyond the director's own work.
+ * A load generator that fakes TCP connections or UDP flows to a VIP at a constant rate. A thread of
+ * its own writes raw frames straight into a director's switch port, and ignores replies. The load
+ * therefore costs little beyond the director's own work.
  */
 public final class SyntheticClients implements AutoCloseable {
   /** The addresses of the clients. */

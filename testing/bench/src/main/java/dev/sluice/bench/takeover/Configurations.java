@@ -55,7 +55,9 @@ final class Configurations {
   /** With the timers that the {@code cluster} block gives sluice. */
   static String keepalived(List<Family> families, int priority, boolean cable) {
     var text = new StringBuilder();
-    String lines = "interface %s\n  version 3\n  advert_int 0.25\n  priority %d".formatted(cable ? "eth2" : "eth0", priority);
+    String lines =
+        "interface %s\n  version 3\n  advert_int 0.25\n  priority %d"
+            .formatted(cable ? "eth2" : "eth0", priority);
     families.forEach(family -> text.append(instance(family, lines, List.of(family.vip()), cable)));
     return text.toString();
   }
@@ -88,13 +90,15 @@ final class Configurations {
         .formatted(
             family.optionName(),
             lines,
-            String.join("\n    ", vips.stream().map(vip -> family.withLength(vip) + device).toList()),
+            String.join(
+                "\n    ", vips.stream().map(vip -> family.withLength(vip) + device).toList()),
             family.withLength(family.gateway()));
   }
 
   /**
-   * Returns HAProxy's configuration for the port and the servers of a column. HAProxy connects from the director's address with this number,
-   * because the servers treat the VIP as their own address.
+   * Returns HAProxy's configuration for the port and the servers of a column. HAProxy connects from
+   * the director's address with this number, because the servers treat the VIP as their own
+   * address.
    */
   static String haproxy(List<Family> families, MatrixColumn column, int number) {
     var text =

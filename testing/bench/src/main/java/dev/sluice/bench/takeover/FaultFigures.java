@@ -92,7 +92,9 @@ record FaultFigures(List<Run> runs, Duration limit) {
 
   private static String seconds(List<Long> nanos) {
     Spread spread = Spread.of(nanos.stream().map(each -> each / 1e9).toList());
-    return nanos.size() == 1 ? String.format(Locale.ROOT, "%.1f", spread.median()) : spread.toString();
+    return nanos.size() == 1
+        ? String.format(Locale.ROOT, "%.1f", spread.median())
+        : spread.toString();
   }
 
   private int sum(ToIntFunction<Run> count) {

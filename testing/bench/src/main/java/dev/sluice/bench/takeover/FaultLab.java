@@ -135,7 +135,16 @@ record FaultLab(
     List<LabProcess> monitors = monitor(network.directors);
     pair.start();
     return new FaultLab(
-        lab, setup, FAMILY.vip(), loop, network.router, directors, programs, monitors, pair, pair::isReady);
+        lab,
+        setup,
+        FAMILY.vip(),
+        loop,
+        network.router,
+        directors,
+        programs,
+        monitors,
+        pair,
+        pair::isReady);
   }
 
   private static PairController pair(
@@ -185,7 +194,15 @@ record FaultLab(
       }
     }
     return new FaultLab(
-        lab, setup, EcmpTestNetwork.VIP, loop, sites.edge(), directors, programs, monitors, null,
+        lab,
+        setup,
+        EcmpTestNetwork.VIP,
+        loop,
+        sites.edge(),
+        directors,
+        programs,
+        monitors,
+        null,
         () ->
             sites.allDirectorsGetClients()
                 && daemons.stream().allMatch(d -> TwoSiteNetwork.isInSync(d, daemons.size() - 1)));
@@ -198,7 +215,8 @@ record FaultLab(
   private static List<RealServer> serve(TrafficLoop loop, List<Link> links, FaultSetup setup) {
     List<RealServer> servers = new ArrayList<>();
     for (Link link : links) {
-      servers.add(new RealServer(new Server(loop, servers.size() + 1), link, setup.column().port()));
+      servers.add(
+          new RealServer(new Server(loop, servers.size() + 1), link, setup.column().port()));
       servers.getLast().start();
     }
     return servers;
@@ -252,7 +270,8 @@ record FaultLab(
     List<String> holders = new ArrayList<>();
     for (int i = 0; i < directors.size(); i++) {
       for (String device : moves.devices().get(i)) {
-        holders.add(directors.get(i).name() + (setup.isPair() ? "" : device.replace("sluice-", " ")));
+        holders.add(
+            directors.get(i).name() + (setup.isPair() ? "" : device.replace("sluice-", " ")));
       }
     }
     return holders.isEmpty() ? "nobody" : String.join(", ", holders);

@@ -40,7 +40,9 @@ final class FaultPlayer {
   private final Injections injections;
   private final List<Set<String>> usualDevices;
 
-  /** The new clients that have ended, by {@link System#nanoTime}. Only the loop's thread uses it. */
+  /**
+   * The new clients that have ended, by {@link System#nanoTime}. Only the loop's thread uses it.
+   */
   private final List<Attempt> ended = new ArrayList<>();
 
   private final Map<LabProcess, Integer> logPositions = new HashMap<>();
@@ -118,8 +120,8 @@ final class FaultPlayer {
   }
 
   private Tally nextTallyWithTraffic() {
-    return loop.call(() ->
-        load.isStopped() ? load.start(lab.service(Family.IPV4::client)) : load.nextTally());
+    return loop.call(
+        () -> load.isStopped() ? load.start(lab.service(Family.IPV4::client)) : load.nextTally());
   }
 
   /** Waits for the limit, or until the clients of a partial fault are served again. */

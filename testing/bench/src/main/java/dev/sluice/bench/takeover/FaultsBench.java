@@ -103,7 +103,8 @@ public final class FaultsBench {
         run.faults().runs(),
         logFolder());
     boolean measured = false;
-    for (FaultSetup setup : TakeoverBench.selected(run, FaultSetup.values(), Selection::optionName)) {
+    for (FaultSetup setup :
+        TakeoverBench.selected(run, FaultSetup.values(), Selection::optionName)) {
       for (Balancer balancer : balancers) {
         List<Fault> rows = rows(setup, balancer);
         if (!rows.isEmpty() && canRun(setup, balancer)) {
@@ -125,7 +126,8 @@ public final class FaultsBench {
   private List<Fault> rows(FaultSetup setup, Balancer balancer) {
     return faults.stream()
         .filter(fault -> fault.fits().test(setup))
-        .filter(fault -> balancer != Balancer.KEEPALIVED || (setup.isPair() && !fault.mustMoveNothing()))
+        .filter(fault ->
+            balancer != Balancer.KEEPALIVED || (setup.isPair() && !fault.mustMoveNothing()))
         .toList();
   }
 
@@ -167,8 +169,10 @@ public final class FaultsBench {
       return;
     }
     String setup = Selection.optionName(daemons.setup);
-    run.text("### `%s`, %s: %s, %s", setup, daemons.setup.title, title(daemons.balancer), part.title);
-    String[] head = Stream.concat(Stream.of("row"), FaultFigures.HEAD.stream()).toArray(String[]::new);
+    run.text(
+        "### `%s`, %s: %s, %s", setup, daemons.setup.title, title(daemons.balancer), part.title);
+    String[] head =
+        Stream.concat(Stream.of("row"), FaultFigures.HEAD.stream()).toArray(String[]::new);
     try (Table table = run.table(head)) {
       for (Fault fault : rows.stream().filter(part.faults::contains).toList()) {
         FaultFigures figures = daemons.play(fault);
@@ -177,7 +181,9 @@ public final class FaultsBench {
         if (part == Part.PARTIAL) {
           comparison
               .computeIfAbsent("`%s`, %s".formatted(setup, row), _ -> new HashMap<>())
-              .put(daemons.balancer, String.format(Locale.ROOT, "%,d / %s", figures.failed(), figures.outage()));
+              .put(
+                  daemons.balancer,
+                  String.format(Locale.ROOT, "%,d / %s", figures.failed(), figures.outage()));
         }
         if (daemons.balancer == Balancer.SLUICE) {
           checkTargets(daemons.setup, fault, figures);
@@ -192,7 +198,9 @@ public final class FaultsBench {
       findings.add("%s: %d move(s) of the VIP or its route class".formatted(row, figures.moves()));
     }
     if (!fault.mustMoveNothing() && !figures.isServedWithin(setup.target())) {
-      findings.add("%s: clients were not served again within %d s".formatted(row, setup.target().toSeconds()));
+      findings.add(
+          "%s: clients were not served again within %d s"
+              .formatted(row, setup.target().toSeconds()));
     }
     if (!figures.hasReturned()) {
       findings.add(
@@ -210,11 +218,13 @@ public final class FaultsBench {
       return;
     }
     run.text("### Failed requests / seconds until new clients are served again");
-    String[] head = Stream.concat(Stream.of("row"), columns.stream().map(this::title)).toArray(String[]::new);
+    String[] head =
+        Stream.concat(Stream.of("row"), columns.stream().map(this::title)).toArray(String[]::new);
     try (Table table = run.table(head)) {
       comparison.forEach((row, cells) ->
           table.row(
-              Stream.concat(Stream.of(row), columns.stream().map(each -> cells.getOrDefault(each, "")))
+              Stream.concat(
+                      Stream.of(row), columns.stream().map(each -> cells.getOrDefault(each, "")))
                   .toArray()));
     }
   }
@@ -260,7 +270,8 @@ public final class FaultsBench {
 
     private void save(Fault fault, CharSequence log) {
       String name =
-          "%s.%s.%s.log".formatted(Selection.optionName(setup), fault.name(), Selection.optionName(balancer));
+          "%s.%s.%s.log"
+              .formatted(Selection.optionName(setup), fault.name(), Selection.optionName(balancer));
       try {
         Files.writeString(Files.createDirectories(logFolder()).resolve(name), log);
       } catch (IOException e) {

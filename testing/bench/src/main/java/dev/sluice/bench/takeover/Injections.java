@@ -57,7 +57,9 @@ final class Injections {
   /** A source address filter, which passes only the directors' own packets. */
   void dropForwarded(List<Director> directors) {
     for (Director director : directors) {
-      director.forwardingLinks().forEach(link -> dropFrom(link, "ip saddr != " + own(List.of(director))));
+      director
+          .forwardingLinks()
+          .forEach(link -> dropFrom(link, "ip saddr != " + own(List.of(director))));
     }
   }
 
@@ -71,7 +73,9 @@ final class Injections {
 
   void dropChecks(List<Director> directors) {
     for (Director director : directors) {
-      dropFrom(director.toServers(), "ip saddr %s tcp dport %d".formatted(own(List.of(director)), lab.port()));
+      dropFrom(
+          director.toServers(),
+          "ip saddr %s tcp dport %d".formatted(own(List.of(director)), lab.port()));
     }
   }
 
@@ -131,7 +135,8 @@ final class Injections {
   }
 
   void flood(List<Director> directors) {
-    directors.forEach(each -> forge(each, SyntheticClients.Kind.SYN, lab.port(), FLOOD_RATE, FORGED_ADDRESSES));
+    directors.forEach(
+        each -> forge(each, SyntheticClients.Kind.SYN, lab.port(), FLOOD_RATE, FORGED_ADDRESSES));
   }
 
   void scanPorts() {
@@ -210,7 +215,8 @@ final class Injections {
           filter add dev %1$s parent 1: protocol ip u32 match ip sport %2$d 0xffff flowid 1:1
           """
               .formatted(link.port(), SYNC_PORT),
-          "tc", "-batch");
+          "tc",
+          "-batch");
       repairs.push(() ->
           configure(link.segment(), "qdisc del dev " + link.port() + " root\n", "tc", "-batch"));
     }
@@ -240,7 +246,8 @@ final class Injections {
         add rule bridge fault frames %s drop
         """
             .formatted(match),
-        "nft", "-f");
+        "nft",
+        "-f");
     if (filtering.add(segment)) {
       repairs.push(() -> {
         filtering.remove(segment);
@@ -250,7 +257,8 @@ final class Injections {
   }
 
   /** Passes lines to a program in a switch's namespace. */
-  private static void configure(VirtualSwitch segment, String lines, String program, String option) {
+  private static void configure(
+      VirtualSwitch segment, String lines, String program, String option) {
     var command = List.of("nsenter", "--net=" + segment.namespaceFile(), program, option, "-");
     String _ = ExternalCommand.run(command, lines, Lab.AWAIT_TIMEOUT).orThrow();
   }

@@ -92,11 +92,14 @@ final class PairController {
    */
   static PairController ofHaproxy(Network network, MatrixColumn proxied, boolean cable) {
     List<LabHost> hosts = network.directors;
-    var pair = new PairController(
-        network,
-        LabDirector.keepalived(hosts.getFirst(), Configurations.keepalived(network.families, 150, cable)),
-        LabDirector.keepalived(hosts.getLast(), Configurations.keepalived(network.families, 140, cable)),
-        null);
+    var pair =
+        new PairController(
+            network,
+            LabDirector.keepalived(
+                hosts.getFirst(), Configurations.keepalived(network.families, 150, cable)),
+            LabDirector.keepalived(
+                hosts.getLast(), Configurations.keepalived(network.families, 140, cable)),
+            null);
     pair.proxied = proxied;
     return pair;
   }

@@ -32,7 +32,15 @@ class PairwiseTest {
     assumeTrue(Files.exists(ROOT.resolve(".build/stamp")), "needs a build: ./dev build");
     var run =
         new BenchRun(
-            ROOT, ROOT.resolve("sluice"), false, System.out, SLICE, List.of(), null, List.of(), new FaultOptions(1, 1, null));
+            ROOT,
+            ROOT.resolve("sluice"),
+            false,
+            System.out,
+            SLICE,
+            List.of(),
+            null,
+            List.of(),
+            new FaultOptions(1, 1, null));
     List<FailureClassifier.Finding> findings = PairwiseBench.play(run);
     assertThat(findings.stream().limit(10))
         .as("the first of %d findings; .build/pairwise has all, and the logs", findings.size())

@@ -90,7 +90,8 @@ public final class PathInvariant extends AbstractChecker implements SimulationWa
   /** Returns whether a peer has worked for long enough to take this director's clients. */
   private boolean hasWorkingPeer(SimulatedHost host) {
     return !hasHad(Kind.POWER_CUT)
-        && world.hosts().stream().anyMatch(peer -> peer != host && !hadPathFault(peer, world.now()));
+        && world.hosts().stream()
+            .anyMatch(peer -> peer != host && !hadPathFault(peer, world.now()));
   }
 
   private boolean isOverdue(SimulatedHost host) {
@@ -113,7 +114,8 @@ public final class PathInvariant extends AbstractChecker implements SimulationWa
       left[host.index()] |= host.index() == 0 && isOverdue(host);
     } else if (!hasHad(Kind.BLIND) && !hasHad(Kind.SERVER_DIES) && !hasHad(Kind.POWER_CUT)) {
       require(host.announced().containsKey(vip), host + " withdraws its route");
-      require(serves(host) || mayLeave(host), host + " lowers its route without a fault of its own");
+      require(
+          serves(host) || mayLeave(host), host + " lowers its route without a fault of its own");
     }
   }
 
@@ -135,7 +137,8 @@ public final class PathInvariant extends AbstractChecker implements SimulationWa
     SimulatedHost at = loss.at();
     if (at != null && hasWorkingPeer(at) && world.now() > START_NANOS) {
       require(
-          !isOverdue(at) || !loss.connection().isNew(), loss + ", long after that director's fault");
+          !isOverdue(at) || !loss.connection().isNew(),
+          loss + ", long after that director's fault");
       require(
           loss.cause() != ClientPacketLoss.Cause.NO_SERVER || hasHad(Kind.SERVER_DIES),
           loss + ", although a peer has servers");

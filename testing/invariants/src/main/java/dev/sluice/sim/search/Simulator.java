@@ -1,9 +1,9 @@
 package dev.sluice.sim.search;
 
-import dev.sluice.sim.invariant.PathInvariant;
 import dev.sluice.sim.invariant.Invariant;
 import dev.sluice.sim.invariant.InvariantChecker;
 import dev.sluice.sim.invariant.MachineInvariant;
+import dev.sluice.sim.invariant.PathInvariant;
 import dev.sluice.sim.invariant.RunCoverage;
 import dev.sluice.sim.invariant.Violation;
 import dev.sluice.sim.scenario.ClusterLayout;

@@ -83,7 +83,10 @@ public final class ClusterInstanceDefaults {
   /** Applies the defaults to all instances of the file. */
   public void apply(Collection<VrrpInstanceBuilder> instances) {
     Set<String> withOwnInterface =
-        instances.stream().filter(b -> b.has(INTERFACE)).map(b -> b.name).collect(Collectors.toSet());
+        instances.stream()
+            .filter(b -> b.has(INTERFACE))
+            .map(b -> b.name)
+            .collect(Collectors.toSet());
     instances.forEach(this::apply);
     // An interface with a VIP is more than a cable between the directors: its loss stays a fault.
     Set<String> withVips = new HashSet<>();
@@ -105,7 +108,8 @@ public final class ClusterInstanceDefaults {
         context
             .reader()
             .expanded()
-            .addDefault(b, "# with the cluster block, adverts have a second path on " + b.secondPath);
+            .addDefault(
+                b, "# with the cluster block, adverts have a second path on " + b.secondPath);
       }
     }
   }
