@@ -1,5 +1,7 @@
 package dev.sluice.director.handover;
 
+import dev.sluice.linux.Addresses;
+import java.net.InetAddress;
 import dev.sluice.api.rollout.KnownRevisions.OfDirector;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.election.MasterTracker;
@@ -60,6 +62,14 @@ record DirectorComparison(List<SuccessorShortcoming> differences, Set<Kind> gain
       String text = name + " did not report the health of its services in time";
       differences.add(new SuccessorShortcoming(Kind.NO_REPORT, text, Advice.plain("")));
     }
+    for (InetAddress vip : unreachableOnlyAt(to, from)) {
+      String text = to.name() + " cannot forward " + Addresses.text(vip);
+      Advice remedy = Advice.plain("; 'sluice status' on that director says why");
+      differences.add(new SuccessorShortcoming(Kind.FORWARDING, text, remedy));
+    }
+    if (!unreachableOnlyAt(from, to).isEmpty()) {
+      gains.add(Kind.FORWARDING);
+    }
     OfDirector fromConfig = from.configRevision();
     OfDirector toConfig = to.configRevision();
     if (fromConfig != null
@@ -112,6 +122,18 @@ record DirectorComparison(List<SuccessorShortcoming> differences, Set<Kind> gain
       gains.add(Kind.IMPAIRED);
     }
     return new DirectorComparison(differences, gains);
+  }
+
+  /** Returns the VIPs without services, whose clients can reach only the other director. */
+  private static List<InetAddress> unreachableOnlyAt(
+      DirectorServingState director, DirectorServingState other) {
+    Map<VirtualServer.Key, Service> services = director.services();
+    return services == null || other.services() == null
+        ? List.of()
+        : director.election().unforwarded().stream()
+            .filter(vip -> !other.election().unforwarded().contains(vip))
+            .filter(vip -> services.keySet().stream().noneMatch(s -> s.mark() != 0 || s.address().equals(vip)))
+            .toList();
   }
 
   private static Impairment impairmentOf(DirectorServingState director) {

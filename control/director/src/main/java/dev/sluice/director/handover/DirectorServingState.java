@@ -64,6 +64,7 @@ record DirectorServingState(
    *
    * @param routers the director's VRRP instances in the group that moves
    * @param missingAddresses the addresses that only the other director's instances list
+   * @param unforwarded the addresses that the director cannot forward, also those without services
    * @param floatingBlocker a message that says why the director cannot take a floating IP through
    *     the cloud provider's API, or null if it can
    * @param failedProgram a tracked program that is down on the director, or null if there is none
@@ -74,6 +75,7 @@ record DirectorServingState(
   record Election(
       List<Router> routers,
       Set<InetAddress> missingAddresses,
+      List<InetAddress> unforwarded,
       @Nullable String floatingBlocker,
       @Nullable String failedProgram,
       @Nullable Kind standbyKind,
@@ -82,7 +84,7 @@ record DirectorServingState(
      * The value for VIPs that are advertised as routes through BIRD or FRR instead of being owned
      * by a VRRP master, and for a director whose instances are unknown.
      */
-    static final Election NONE = new Election(List.of(), Set.of(), null, null, null, "");
+    static final Election NONE = new Election(List.of(), Set.of(), List.of(), null, null, null, "");
   }
 
   boolean isLocal() {

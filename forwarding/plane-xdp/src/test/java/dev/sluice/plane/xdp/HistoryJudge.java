@@ -329,7 +329,8 @@ final class HistoryJudge {
             .flatMap(events::splitsWithHandshakeOf)
             .anyMatch(
                 s -> firsts.stream().flatMap(events::splitsWithHandshakeOf).anyMatch(s::equals))
-        || events.moves.stream().anyMatch(move -> cameDuring(move, earliest, c.establishedAt))) {
+        || events.moves.stream().anyMatch(move -> cameDuring(move, earliest, c.establishedAt))
+        || returnsAfterMove(firsts, c)) {
       return Excuse.NEW_CLIENT_AT_BOTH_DIRECTORS;
     } else if (inheritsStaleEntry(c) || inheritsStaleEntry(before)) {
       return Excuse.ENTRY_OF_A_CUT_OFF_DIRECTOR;
@@ -344,6 +345,17 @@ final class HistoryJudge {
             .anyMatch(m -> wasMoved || events.missesRecord(first, m.plane(), c.openedAt))
         ? Excuse.LOST_RECORD_BEFORE_A_CRASH
         : null;
+  }
+
+  /** The client got a server during a move, lost it until the copy arrived, and now has it back. */
+  private boolean returnsAfterMove(List<ModelConnection> firsts, ModelConnection c) {
+    ModelConnection chosen = firsts.get(Math.max(0, firsts.size() - 2));
+    return chosen.server == c.server
+        && events.moves.stream()
+            .anyMatch(m ->
+                chosen.openedAt > m.copiedUpTo()
+                    && chosen.openedAt < m.at()
+                    && events.missesRecord(chosen, m.plane(), firsts.getLast().establishedAt));
   }
 
   /** A slow link prolongs a move for a connection whose record is lost. */

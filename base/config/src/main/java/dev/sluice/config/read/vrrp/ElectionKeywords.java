@@ -103,7 +103,7 @@ final class ElectionKeywords {
           .byDefault(false)
           .since("sluice")
           .meaning(
-              "As MASTER, release the VIPs when a service has lost its quorum here and a backup still has it. Needs connection_sync.");
+              "As MASTER, release the VIPs when a service has lost its quorum here and a backup still has it, or, with a cluster block, when a probe of the clients' path fails only here. Needs connection_sync.");
 
   private static final Setting<Boolean> NOPREEMPT_STRICT =
       KEYWORDS

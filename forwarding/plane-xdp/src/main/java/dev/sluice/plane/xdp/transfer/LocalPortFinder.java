@@ -1,5 +1,6 @@
 package dev.sluice.plane.xdp.transfer;
 
+import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.connection.SyncedConnection;
@@ -116,11 +117,12 @@ final class LocalPortFinder {
    * yet, or if the search was postponed, which increments {@link #postponedCount}.
    *
    * @param way the entry's slot in its connection table
+   * @param state the entry's state
    * @param destination for a firewall-mark service, the address and port to which the client has
    *     connected, or null if they are unknown
    */
   @Nullable LocalPort find(
-      long key, boolean halfOpen, long way, Server server, @Nullable Destination destination) {
+      long key, boolean halfOpen, long way, ConnectionState state, Server server, @Nullable Destination destination) {
     LocalPortTable.Allocation allocated = table.allocation(halfOpen, way);
     if (allocated == null || allocated.port() == 0) {
       return null;
@@ -132,7 +134,7 @@ final class LocalPortFinder {
             key, allocated, server.real().address(), protocol, server.real().port(), virtualPort);
     if (found == null && hasManyPorts(server.service())) {
       found = table.find(key, allocated, server.real().address(), protocol, recentServerPorts);
-      found = found != null ? found : search(key, halfOpen, way, allocated, server, protocol);
+      found = fits(found, state) ? found : search(key, halfOpen, way, state, allocated, server, protocol);
     }
     return found == null
         ? null
@@ -143,6 +145,16 @@ final class LocalPortFinder {
             found.serverPort(),
             found.offsets(),
             destination);
+  }
+
+  /**
+   * Returns whether a record can be taken without a search for a newer one. The client's earlier
+   * connection may have had the same number at another port of the server, but it has been closed.
+   */
+  private static boolean fits(@Nullable LocalPort record, ConnectionState state) {
+    boolean established =
+        state == ConnectionState.ESTABLISHED || state == ConnectionState.ESTABLISHED_NEW;
+    return record != null && !(established && record.offsets().nextSequence() != 0);
   }
 
   private static boolean hasManyPorts(VirtualServer.Key service) {
@@ -158,6 +170,7 @@ final class LocalPortFinder {
       long key,
       boolean halfOpen,
       long way,
+      ConnectionState state,
       LocalPortTable.Allocation allocated,
       Server server,
       Protocol protocol) {
@@ -168,7 +181,7 @@ final class LocalPortFinder {
       // An old index may have only the client's previous connection, to another server.
       found = table.find(key, allocated, real, protocol, found.serverPort());
     }
-    if (found != null || indexedInThisRound) {
+    if (fits(found, state) || indexedInThisRound) {
       return found;
     }
     if (searchesInRound < MAX_SEARCHES_PER_ROUND) {
@@ -182,6 +195,7 @@ final class LocalPortFinder {
       found = index.ports.find(key, halfOpen, way, family);
     } else {
       postponedCount++;
+      return null;
     }
     if (found != null) {
       remember(found.serverPort());

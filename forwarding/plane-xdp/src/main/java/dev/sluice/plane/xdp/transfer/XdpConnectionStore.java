@@ -472,7 +472,7 @@ public final class XdpConnectionStore implements ConnectionStore {
                 entry.state(),
                 (int) (millis / 10),
                 server.method() == ForwardingMethod.FULLNAT
-                    ? portFinder.find(halfOpenKey(entry), true, entry.way(), server, null)
+                    ? portFinder.find(halfOpenKey(entry), true, entry.way(), entry.state(), server, null)
                     : null,
                 stamp);
         if (isUnchanged(entry)) {
@@ -598,7 +598,7 @@ public final class XdpConnectionStore implements ConnectionStore {
           needsDestination ? destinations.find(high, low, ipv6, port, real) : null;
       LocalPort local =
           server.method() == ForwardingMethod.FULLNAT && !state.isTemplate()
-              ? portFinder.find(key, false, offset / Layout.Conn.SIZE, server, destination)
+              ? portFinder.find(key, false, offset / Layout.Conn.SIZE, state, server, destination)
               : null;
       return new SyncedConnection(
           server, high, low, port, state, idle, local == null ? destination : local, stamp);
