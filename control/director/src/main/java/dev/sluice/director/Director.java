@@ -366,6 +366,7 @@ public final class Director {
       parts.pauses().tick();
       parts.vipProber().tick();
       parts.arrivals().tick();
+      parts.dualMaster().tick(parts.drains().siteName(), now);
       parts.garpRefresher().tick();
       parts.refusedDatagrams().tick(now);
       parts.redispatches().tick(now);

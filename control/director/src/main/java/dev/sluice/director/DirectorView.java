@@ -529,6 +529,14 @@ public final class DirectorView {
     return parts.instances().all();
   }
 
+  /**
+   * Returns the label of a peer that stays MASTER of a virtual router of which this director is
+   * MASTER too, by the name of the local instance.
+   */
+  public Map<String, String> otherMasters() {
+    return parts.dualMaster().otherMasters();
+  }
+
   /** Returns whether the clients of any service come to this director. */
   public boolean hasClients() {
     return new DirectorProblemCollector(parts).locallyServedServices().findAny().isPresent();

@@ -9,8 +9,10 @@ import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Protects connections when a VIP moves between two live directors without a planned handover. That
@@ -23,6 +25,8 @@ import java.util.Set;
  * servers that were down have been checked again. Both states end after {@code sync_wait} at the
  * latest.
  *
+ * <p>While a split brain lasts, {@link #otherMasters} names the peers that report being MASTER too.
+ *
  * <p>The director updates the tracker on the core thread, and {@link ConnectionSyncPolicy} acts on
  * its state.
  */
@@ -32,6 +36,12 @@ public final class DualMasterTracker {
    * miss the first gratuitous ARP, and the second one is sent after five seconds.
    */
   public static final long CONVERGENCE_NANOS = 7 * ClockReading.SECOND;
+
+  /**
+   * How long both directors must report MASTER for a split brain. They do so briefly in every move,
+   * and the summary of a dead master stays until its link times out.
+   */
+  private static final long OVERLAP_NANOS = 8 * ClockReading.SECOND;
 
   private final PeerTracker peers;
   private VrrpStatus status = VrrpStatus.NONE;
@@ -44,6 +54,12 @@ public final class DualMasterTracker {
 
   private long lostAtNanos = ClockReading.NEVER;
   private Set<InetAddress> lostAddresses = Set.of();
+
+  /** The time at which each overlap began. */
+  private Map<Overlap, Long> overlaps = Map.of();
+
+  /** One term of a local instance as MASTER, during which a peer reports MASTER too. */
+  private record Overlap(String instance, long term, InetAddress peer) {}
 
   public DualMasterTracker(PeerTracker peers) {
     this.peers = peers;
@@ -112,6 +128,54 @@ public final class DualMasterTracker {
       lostAtNanos = ClockReading.NEVER;
       lostAddresses = Set.of();
     }
+  }
+
+  /**
+   * Notes which peers are MASTER of the local masters' virtual routers. Called once a second.
+   *
+   * @param site this director's site, or null. Another site may have its own master of a VIP
+   */
+  public void tick(@Nullable String site, ClockReading now) {
+    Map<Overlap, Long> next = new HashMap<>();
+    for (VrrpStatus.Instance instance : status.instances()) {
+      for (Peer peer : peers.electionPeers()) {
+        if (instance.state() == VrrpState.MASTER && isMaster(peer, instance, site)) {
+          var overlap = new Overlap(instance.name(), instance.masterTerms(), peer.address());
+          next.put(overlap, overlaps.getOrDefault(overlap, now.nanos()));
+        }
+      }
+    }
+    overlaps = next;
+  }
+
+  /** Instances in different VRFs can look alike, so all that match must be MASTER. */
+  private static boolean isMaster(Peer peer, VrrpStatus.Instance instance, @Nullable String site) {
+    DirectorSummary summary = peer.summary();
+    return summary != null
+        && (site == null || summary.site() == null || site.equals(summary.site()))
+        && summary.routers().stream()
+            .filter(VrrpInstanceSummarizer.of(instance)::isSameVirtualRouter)
+            .map(DirectorSummary.Router::state)
+            .distinct()
+            .toList()
+            .equals(List.of(DirectorSummary.State.MASTER));
+  }
+
+  /**
+   * Returns the label of a peer that stays MASTER too, by the name of the local instance. The time
+   * is that of the peer's data, so a slow link does not turn a move into a split brain.
+   */
+  public Map<String, String> otherMasters() {
+    Map<String, String> labels = new HashMap<>();
+    for (Peer peer : peers.electionPeers()) {
+      overlaps.forEach((overlap, since) -> {
+        if (overlap.peer.equals(peer.address())
+            && peers.isSyncedPast(peer.inbound(), since + OVERLAP_NANOS)) {
+          labels.putIfAbsent(overlap.instance, peer.label());
+        }
+      });
+    }
+    return labels;
   }
 
   /**

@@ -62,6 +62,13 @@ public sealed interface SplitBrainCause {
   /** Another host has our VIP, and none of its adverts arrive. */
   record Silent(Symptom.AddressTaken claim) implements SplitBrainCause {}
 
+  /**
+   * A peer reports through connection sync that it is MASTER, and no advert shows why.
+   *
+   * @param peer the peer's name and address
+   */
+  record Reported(String peer) implements SplitBrainCause {}
+
   /** The other master also has this host's own address, so the kernel discards its adverts. */
   record SameAddress(Symptom.AddressTaken claim, InetAddress address) implements SplitBrainCause {}
 

@@ -68,6 +68,7 @@ final class SplitBrainText {
               arrivalCheckCommand(c.sender()),
               statusAdvice(c.sender()));
       case SplitBrainCause.SameAddress c -> sameAddress(c.claim(), Addresses.text(c.address()));
+      case SplitBrainCause.Reported c -> reported(c.peer());
       case SplitBrainCause.Silent c -> silent(c.claim());
     };
   }
@@ -200,6 +201,26 @@ final class SplitBrainText {
             : Advice.plain(
                 "in both files, set 'interface' to the link that the two machines share; here that may be "
                     + advert.device()));
+  }
+
+  private SymptomExplanation reported(String peer) {
+    String device = instance.interfaceName().isEmpty() ? "any" : instance.interfaceName();
+    String link = instance.interfaceName().isEmpty() ? "" : " on " + device;
+    return explain(
+        peer + " is MASTER, too, as it reports through connection sync",
+        "the directors do not receive each other's adverts"
+            + link
+            + ": a switch port has lost its VLAN, or a firewall or the network drops them"
+            + macFilter(),
+        "on both directors: " + tcpdumpCommand(device) + "  (must show the adverts of both)",
+        "check that the directors reach each other"
+            + link
+            + ", and repair the switch port or VLAN if they do not; otherwise allow "
+            + protocol()
+            + " between them"
+            + (instance.adverts().unicast()
+                ? ""
+                : ", or list the other director's address in unicast_peer, in both files"));
   }
 
   private SymptomExplanation silent(Symptom.AddressTaken claim) {

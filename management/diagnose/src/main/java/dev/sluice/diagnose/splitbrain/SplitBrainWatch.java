@@ -36,13 +36,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Detects a split brain, in which a second router is MASTER of one of our VRRP instances, and finds
  * its {@link SplitBrainCause}. The result goes to the journal and to {@code sluice status}. There
- * are three sources of evidence:
+ * are four sources of evidence:
  *
  * <ul>
  *   <li>VRRP's events show most cases, such as a master that keeps sending adverts although it
  *       loses.
  *   <li>{@link ServiceDiagnostics} knows the adverts that VRRP drops, and the hosts that answer ARP
  *       for our VIPs.
+ *   <li>Connection sync shows a peer's state, even if the VIPs' network delivers nothing.
  *   <li>A periodic <em>check</em> captures the adverts that arrive at the interfaces for one advert
  *       interval, including those that never reach VRRP. A cause from this source counts only when
  *       two checks in a row agree, so that a normal failover raises no alarm.
@@ -175,7 +176,8 @@ public final class SplitBrainWatch {
         || !lastCheck.causes.isEmpty()
         || !active.isEmpty()
         || !services.droppedAdverts().isEmpty()
-        || !services.claims().isEmpty()) {
+        || !services.claims().isEmpty()
+        || !services.otherMasters().isEmpty()) {
       afterEvents.accept(states -> core.execute(() -> update(states, System.nanoTime())));
     }
   }
@@ -192,6 +194,9 @@ public final class SplitBrainWatch {
         continue;
       }
       ActiveSplit previous = active.get(splitBrain.vip());
+      if (previous == null && splitBrain.cause() instanceof SplitBrainCause.Reported) {
+        checkSoon(); // the adverts may show a more exact cause
+      }
       if (previous == null || !previous.splitBrain.explanation().equals(splitBrain.explanation())) {
         journal.accept(new JournalEvent.SignSeen(splitBrain.explanation()));
       }
@@ -268,14 +273,16 @@ public final class SplitBrainWatch {
     }
     Conflict conflict = conflicts.get(i.name());
     long now = System.nanoTime();
+    String peer = services.otherMasters().get(i.name());
+    SplitBrainCause reported = peer == null ? null : new SplitBrainCause.Reported(peer);
     if (conflict != null && now - conflict.lastNanos < QUIET_NANOS) {
       // If our adverts do not leave this machine, the other one is not at fault; the next check
       // finds that.
       return conflict.lasts(i, now) && i.adverts().sendErrno() == 0
           ? new SplitBrainCause.IgnoresOurAdverts(conflict.sender)
-          : null;
+          : reported;
     }
-    return twice ? claimed : null;
+    return reported == null && twice ? claimed : reported;
   }
 
   /**
@@ -377,6 +384,7 @@ public final class SplitBrainWatch {
           SplitBrainCause.OtherInterface _,
           SplitBrainCause.IgnoresOurAdverts _,
           SplitBrainCause.SameAddress _,
+          SplitBrainCause.Reported _,
           SplitBrainCause.Silent _ ->
           cause;
     };

@@ -259,6 +259,11 @@ public final class ServiceDiagnostics {
     return claims;
   }
 
+  /** Returns, by instance name, the peer that connection sync shows to be MASTER too. */
+  public Map<String, String> otherMasters() {
+    return view.otherMasters();
+  }
+
   /** Returns the time at which the probe that found the {@link #claims} ended. */
   public Instant claimsProbedAt() {
     return claimsProbedAt;

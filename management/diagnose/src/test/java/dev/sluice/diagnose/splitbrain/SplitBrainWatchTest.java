@@ -7,7 +7,9 @@ import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.diagnose.splitbrain.SplitBrainWatch.CheckResult;
 import dev.sluice.diagnose.watch.ServiceDiagnostics;
 import dev.sluice.director.event.JournalEvent;
+import dev.sluice.director.testing.Blocks;
 import dev.sluice.director.testing.TestDirector;
+import dev.sluice.director.testing.TestPair;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpEvent;
 import dev.sluice.vrrp.VrrpSnapshot;
@@ -99,5 +101,27 @@ class SplitBrainWatchTest {
     counted.update(snapshot(), System.nanoTime() + TimeUnit.MINUTES.toNanos(1));
     counted.tick();
     assertThat(requests).hasSize(1);
+  }
+
+  @Test
+  void aPeerThatSyncShowsAsMasterIsNamedWithoutAnyAdvert() {
+    var pair = new TestPair(Blocks.instance(150) + Blocks.service(), Blocks.instance(100) + Blocks.service());
+    var ofA = new ServiceDiagnostics(pair.a.view(), _ -> {}, _ -> {}, _ -> {}, _ -> {});
+    var synced = new SplitBrainWatch(this::snapshot, _ -> {}, ofA, _ -> {}, _ -> {});
+    pair.b.become(VrrpState.MASTER);
+    var asMaster = pair.b.told();
+    pair.fromB = _ -> asMaster;
+    pair.pass(7_000);
+    assertThat(synced.splitBrains(snapshot())).as("as long as a move may take").isEmpty();
+
+    pair.pass(3_000);
+    assertThat(synced.splitBrains(snapshot()))
+        .singleElement()
+        .satisfies(split ->
+            assertThat(split.problem().summary()).contains("lb2 (192.0.2.2) is MASTER, too"));
+
+    pair.fromB = summary -> summary;
+    pair.pass(1_100);
+    assertThat(synced.splitBrains(snapshot())).isEmpty();
   }
 }
