@@ -1,6 +1,7 @@
 package dev.sluice.config;
 
 import dev.sluice.config.model.check.ClientCertificate;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.pem.SslFileProblem;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -31,6 +32,11 @@ public interface ConfigEnvironment {
   /** Returns the host's usable IPv4 and IPv6 addresses, except those that VRRP has added. */
   default List<HostAddress> hostAddresses() {
     return List.of();
+  }
+
+  /** Returns the subnets of the {@link #hostAddresses}. */
+  default List<Net> hostNetworks() {
+    return hostAddresses().stream().map(a -> Net.around(a.address(), a.prefixLength())).toList();
   }
 
   /**

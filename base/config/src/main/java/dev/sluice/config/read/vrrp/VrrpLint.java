@@ -17,6 +17,7 @@ public final class VrrpLint {
     new VrrpInstanceLint(config, configuration, context).run();
     PermanentAddressAsVipLint.run(configuration.vrrpInstances(), config, context);
     CrossNetworkElectionLint.run(config, configuration, context);
+    NatGatewayLint.run(config, configuration, context);
     UnicastPeerLint.run(
         configuration.vrrpInstances(), configuration.trackers().bfdInstances(), config, context);
   }
