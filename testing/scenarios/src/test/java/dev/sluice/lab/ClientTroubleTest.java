@@ -87,7 +87,7 @@ class ClientTroubleTest {
         "status",
         "UP 1/1, clients not served",
         "no answer came back through this director",
-        "on 10.92.0.11: ip route replace default via 10.92.0.1");
+        "so that it moves with the VIP; then on 10.92.0.11: ip route replace default via GATEWAY");
     director.awaitOutput(
         "why real 10.92.0.11",
         "is up, weight 1 of 1, but clients are affected",

@@ -12,6 +12,7 @@ import dev.sluice.api.status.SymptomKind;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.director.event.SymptomExplanation;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.PersistentFixCommands;
 import dev.sluice.lvs.symptom.Symptom;
 import java.net.InetAddress;
@@ -63,8 +64,16 @@ final class NatFailureExplainer {
 
   private static SymptomExplanation noReplies(
       NamedSymptomScope scope, String fact, SymptomNetworkContext context) {
-    InetAddress director = context.director();
-    String here = director == null ? "this director" : text(director);
+    ServerGateway gateway = context.servers().gateway();
+    InetAddress director = gateway == null ? context.director() : gateway.address();
+    String here = director != null ? text(director) : gateway == null ? "this director" : "GATEWAY";
+    // A route via this director's own address would work only until the next failover.
+    String addGateway =
+        gateway != null && director == null
+            ? "on all directors, add a free address of the servers' network (GATEWAY) to virtual_ipaddress of vrrp_instance %s, so that it moves with the VIP; then "
+                .formatted(gateway.vipInstance())
+            : "";
+    String target = addGateway.isEmpty() ? here : "an address that moves with the VIP";
     InetAddress waiting = context.client();
     String client = text(waiting);
     String ip = SymptomExplainer.ipCommand(scope) + " route";
@@ -96,6 +105,17 @@ final class NatFailureExplainer {
               + SymptomExplainer.addVip(scope, false),
           "let programs on " + client + " connect to the local server instead of the VIP");
     }
+    Diagnosis separation = gateway == null ? null : gateway.separation();
+    if (separation != null) {
+      return new SymptomExplanation(
+          SymptomKind.UNANSWERED,
+          service(scope),
+          fact,
+          separation.fact(),
+          "sluice why vip " + here,
+          separation.advice(),
+          "");
+    }
     if (waiting != null && context.onSameLink()) {
       return new SymptomExplanation(
           SymptomKind.UNANSWERED,
@@ -104,10 +124,11 @@ final class NatFailureExplainer {
           sentenceSubject(scope)
               + " answers clients of its own network directly, and they reject replies that do not"
               + " come from the VIP: with NAT, replies must pass through "
-              + here,
+              + target,
           onServer(scope, ip + " get " + client + "  (must say: via " + here + ")"),
-          onServer(
-              scope, PersistentFixCommands.network(ip + " replace " + client + " via " + here)),
+          addGateway
+              + onServer(
+                  scope, PersistentFixCommands.network(ip + " replace " + client + " via " + here)),
           "add such a route for the clients' whole network; or write 'lb_kind DR', and run: "
               + SymptomExplainer.addVip(scope, false));
     }
@@ -117,7 +138,7 @@ final class NatFailureExplainer {
         fact,
         sentenceSubject(scope)
             + " does not route its replies through this director: with NAT its gateway must be "
-            + here
+            + target
             + ". If it is, the server's firewall or "
             + SOURCE_FILTER
             + " drops the packets",
@@ -127,7 +148,8 @@ final class NatFailureExplainer {
                 + "  (must say: via "
                 + here
                 + ")"),
-        onServer(scope, PersistentFixCommands.network(ip + " replace default via " + here)),
+        addGateway
+            + onServer(scope, PersistentFixCommands.network(ip + " replace default via " + here)),
         "if the route is right and 'tcpdump -ni any port "
             + port(scope)
             + "' on the server shows no client, turn off the hypervisor's filter for the directors");

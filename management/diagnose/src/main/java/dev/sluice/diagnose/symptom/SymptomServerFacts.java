@@ -15,6 +15,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the director knows about the real servers that a symptom concerns. {@link SymptomExplainer}
@@ -29,16 +30,19 @@ import java.util.Set;
  *     VRRP peer
  * @param localAddresses the source addresses that the servers see with full NAT; empty if they are
  *     not known
+ * @param gateway the gateway that the first server needs; null without NAT, or if VRRP does not
+ *     move the VIP
  */
 public record SymptomServerFacts(
     boolean down,
     boolean passesCheck,
     boolean director,
     boolean amongDirectors,
-    List<InetAddress> localAddresses) {
+    List<InetAddress> localAddresses,
+    @Nullable ServerGateway gateway) {
   /** The value for servers about which nothing is known. */
   public static final SymptomServerFacts UNKNOWN =
-      new SymptomServerFacts(false, false, false, false, List.of());
+      new SymptomServerFacts(false, false, false, false, List.of(), null);
 
   public SymptomServerFacts {
     localAddresses = List.copyOf(localAddresses);
@@ -58,7 +62,10 @@ public record SymptomServerFacts(
         pool != null
             && scope.method() == ForwardingMethod.NAT
             && hasDirector(pool, view.configuration()),
-        localAddresses);
+        localAddresses,
+        scope.method() == ForwardingMethod.NAT
+            ? ServerGateway.of(view, scope.service().address(), server.address())
+            : null);
   }
 
   private static boolean hasDirector(ServicePool pool, Configuration configuration) {

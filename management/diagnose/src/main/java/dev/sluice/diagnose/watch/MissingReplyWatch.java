@@ -9,8 +9,11 @@ import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.diagnose.symptom.ServerGateway;
 import dev.sluice.director.DirectorView;
 import dev.sluice.director.plan.ServiceNameLookup;
+import dev.sluice.linux.Advice;
+import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.Wording;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable;
@@ -21,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -231,17 +235,33 @@ final class MissingReplyWatch {
                         .formatted(episode.earlyFragments)
                     : refused ? "" : silentServers(service, episode.silent, names));
     Subject subject = names.subject(service);
+    Diagnosis separation = refused || fragments ? null : gatewaySeparation(service);
     String remedy =
         (fragments
                 ? "the eBPF data plane loses such datagrams: make them smaller, or write 'lvs_plane ipvs' in global_defs and restart; if the fragments are not this service's, then "
                 : "")
             + remedy(service, refused, mayBeOneWay);
+    Diagnosis diagnosis =
+        separation == null
+            ? new Diagnosis(summary, Advice.plain(remedy))
+            : separation.prefixed(summary + ". Probably ");
     return mayBeOneWay
-        ? ProblemCode.UDP_REPLIES_MISSING.of(subject, summary, remedy)
+        ? ProblemCode.UDP_REPLIES_MISSING.of(subject, diagnosis)
         : ProblemCode.CLIENTS_UNANSWERED
-            .of(subject, summary, remedy)
+            .of(subject, diagnosis)
             .criticalIf(
                 traffic.isFailing(service) && ClientProblemTracker.getsClients(view, service));
+  }
+
+  /** Explains that the gateway of the NAT servers is on another director, or returns null. */
+  private @Nullable Diagnosis gatewaySeparation(VirtualServer.Key service) {
+    return Stream.ofNullable(traffic.inTable(service))
+        .flatMap(inTable -> inTable.reals().stream())
+        .filter(real -> real.method() == ForwardingMethod.NAT)
+        .findFirst()
+        .map(real -> ServerGateway.of(view, service.address(), real.key().address()))
+        .map(ServerGateway::separation)
+        .orElse(null);
   }
 
   private static String silentServers(
@@ -265,7 +285,7 @@ final class MissingReplyWatch {
     }
     return listens
         + (nat
-            ? "; with NAT, the servers' gateway to the clients must be this director, or use 'lb_kind FNAT' ("
+            ? "; with NAT, the servers' gateway to the clients must be this director, at an address that moves with the VIP, or use 'lb_kind FNAT' ("
                 + FullNat.CAVEAT
                 + ")"
             : "")

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.status.SymptomKind;
 import dev.sluice.config.EmptyConfiguration;
+import dev.sluice.config.model.NatGateways;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
@@ -11,11 +13,15 @@ import dev.sluice.diagnose.firewall.DroppingChain;
 import dev.sluice.diagnose.firewall.Firewall.Diversion;
 import dev.sluice.director.event.SymptomExplanation;
 import dev.sluice.director.plan.ServiceNameLookup;
+import dev.sluice.director.testing.Blocks;
+import dev.sluice.director.testing.TestDirector;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.symptom.Symptom;
 import dev.sluice.lvs.symptom.Symptom.FailedAttempts;
 import dev.sluice.lvs.symptom.Symptom.Scope;
+import dev.sluice.vrrp.VrrpState;
+import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,6 +64,44 @@ class SymptomExplainerTest {
     var neighbours = new SymptomNetworkContext(ip("10.0.0.1"), null, ip("10.0.0.9"), true, null);
     assertThat(explain(symptom, neighbours).remedy())
         .startsWith("on 10.0.0.11: ip route replace 10.0.0.9 via 10.0.0.1");
+  }
+
+  /** Explains silent NAT servers while the instance "web" is MASTER, and has the VIP. */
+  private static SymptomExplanation withInnerInstance(String address, VrrpState state) {
+    TestDirector director =
+        TestDirector.of(Blocks.instance(100) + Blocks.instance("inner", 52, "", address));
+    director.become(VrrpState.MASTER);
+    VrrpStatus.Instance web = director.view().instances().getFirst();
+    director.become(state);
+    ServerGateway gateway =
+        ServerGateway.of(
+            new NatGateways(director.view().configuration(), List.of(new Net(ip("10.0.0.0"), 24))),
+            List.of(web, director.view().instances().getLast()),
+            Blocks.VIP,
+            ip("10.0.0.11"));
+    return explain(
+        new Symptom.Unanswered(
+            scope("192.0.2.10", ForwardingMethod.NAT, true, "10.0.0.11"), TRIED, true),
+        new SymptomNetworkContext(ip("10.0.0.2"), null, null, false, null)
+            .withServers(new SymptomServerFacts(false, false, false, false, List.of(), gateway)));
+  }
+
+  @Test
+  void aGatewayOnTheOtherDirectorIsNotTheFaultOfTheServers() {
+    SymptomExplanation apart = withInnerInstance("10.0.0.1", VrrpState.BACKUP);
+    assertThat(apart.likely()).contains("10.0.0.1, which is on the other director 192.0.2.2");
+    assertThat(apart.remedy()).contains("vrrp_sync_group").doesNotContain("ip route");
+    assertThat(withInnerInstance("10.0.0.1", VrrpState.FAULT).likely())
+        .contains("not on this director: instance inner is FAULT");
+    assertThat(withInnerInstance("10.0.0.1", VrrpState.MASTER).remedy())
+        .contains("default via 10.0.0.1 ");
+  }
+
+  @Test
+  void theDirectorsOwnAddressIsNoGatewayForAVipThatMoves() {
+    SymptomExplanation missing = withInnerInstance("10.9.0.1", VrrpState.MASTER);
+    assertThat(missing.remedy()).contains("virtual_ipaddress of vrrp_instance web");
+    assertThat(missing.toString()).doesNotContain("10.0.0.2");
   }
 
   @Test
@@ -304,7 +348,7 @@ class SymptomExplainerTest {
   void serversThatFailTheirChecksAreNotTakenForAlive() {
     SymptomNetworkContext down =
         SymptomNetworkContext.UNKNOWN.withServers(
-            new SymptomServerFacts(true, false, false, false, List.of()));
+            new SymptomServerFacts(true, false, false, false, List.of(), null));
     for (ForwardingMethod method : ForwardingMethod.values()) {
       Scope scope = scope("192.0.2.1", method, true, "10.0.0.11");
       for (Symptom symptom :
@@ -332,7 +376,7 @@ class SymptomExplainerTest {
     Scope scope = scope("192.0.2.1", ForwardingMethod.FULLNAT, true, "10.0.0.11");
     SymptomNetworkContext checked =
         SymptomNetworkContext.UNKNOWN.withServers(
-            new SymptomServerFacts(false, true, false, false, List.of(ip("10.0.0.9"))));
+            new SymptomServerFacts(false, true, false, false, List.of(ip("10.0.0.9")), null));
     for (Symptom symptom :
         List.of(new Symptom.Refused(scope, TRIED), new Symptom.Unanswered(scope, TRIED, true))) {
       SymptomExplanation e = explain(symptom, checked);
@@ -365,7 +409,7 @@ class SymptomExplainerTest {
     Scope scope = scope("192.0.2.1", ForwardingMethod.DR, false, "10.0.0.12");
     SymptomNetworkContext director =
         SymptomNetworkContext.UNKNOWN.withServers(
-            new SymptomServerFacts(false, true, true, false, List.of()));
+            new SymptomServerFacts(false, true, true, false, List.of(), null));
     for (Symptom symptom :
         List.of(new Symptom.Unanswered(scope, TRIED, true), new Symptom.Returning(scope, TRIED))) {
       assertThat(explain(symptom, director).remedy())
@@ -379,7 +423,7 @@ class SymptomExplainerTest {
     Scope scope = scope("192.0.2.1", ForwardingMethod.NAT, false, "10.0.0.12");
     SymptomNetworkContext nodes =
         SymptomNetworkContext.UNKNOWN.withServers(
-            new SymptomServerFacts(false, true, false, true, List.of()));
+            new SymptomServerFacts(false, true, false, true, List.of(), null));
     assertThat(explain(new Symptom.Unanswered(scope, TRIED, true), nodes).remedy())
         .contains("lb_kind FNAT", "IPVS", "lb_kind DR")
         .doesNotContain("route replace");
