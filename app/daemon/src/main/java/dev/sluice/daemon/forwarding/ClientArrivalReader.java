@@ -4,6 +4,7 @@ import dev.sluice.director.port.DirectorEffect.ReadArrivals;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.SyscallException;
+import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Neighbour;
 import dev.sluice.linux.netlink.Route;
 import dev.sluice.linux.netlink.RtnetlinkClient;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,12 +29,13 @@ import org.jspecify.annotations.Nullable;
  * Used only on the core thread.
  */
 public final class ClientArrivalReader {
-  private static final int ANY_DEVICE = 0;
+  static final int ANY_DEVICE = 0;
   private static final String UNKNOWN_DIRECTORS =
       "they look like the master's packets for this machine's server, because no other director's"
           + " address is a neighbor on that interface";
 
   private final XdpArrivalReader xdp;
+  private final NatReplyReader replies = new NatReplyReader();
   private final Map<Place, Tap> taps = new HashMap<>();
   private ReadArrivals previous = ReadArrivals.NONE;
 
@@ -61,6 +64,8 @@ public final class ClientArrivalReader {
       directorMacs.keySet().retainAll(previous.directors());
       taps.forEach((place, tap) -> collect(place, tap, senders, unknown));
       retune(request);
+      Set<InetAddress> own = request.natServers().isEmpty() ? Set.of() : hostAddresses();
+      replies.read(request.natServers(), own, senders, unknown);
       xdp.read(request, senders, unknown);
     } catch (SyscallException | PlaneException e) {
       String reason = "sluice cannot watch for them: " + e.getMessage();
@@ -71,6 +76,10 @@ public final class ClientArrivalReader {
     senders.keySet().removeIf(vip -> request.own().contains(vip) && !previous.own().contains(vip));
     previous = request;
     return new DirectorInput.Arrivals(senders, unknown);
+  }
+
+  private Set<InetAddress> hostAddresses() {
+    return netlink().addresses().stream().map(InterfaceAddress::address).collect(Collectors.toSet());
   }
 
   private void collect(

@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -49,6 +50,7 @@ final class XdpArrivalReader {
   private Map<String, Long> verdicts = Map.of();
   private Set<InetAddress> counted = Set.of();
   private Map<VirtualServer.Key, Long> packets = Map.of();
+  private Map<VirtualServer.Key, List<DataPlane.RealCounters>> servers = Map.of();
   private long reading;
 
   private @Nullable InetAddress traced;
@@ -84,7 +86,7 @@ final class XdpArrivalReader {
         .absent()
         .keySet()
         .forEach(vip -> watches.putIfAbsent(vip, new Watch(reading + READINGS_BEFORE_TRACE)));
-    Set<InetAddress> busy = growingAddresses(open, request);
+    Set<InetAddress> busy = growingAddresses(open, request, senders);
     InetAddress covered = readTrace(open, cards, busy);
     for (InetAddress vip : busy) {
       Watch watch = watches.get(vip);
@@ -121,8 +123,12 @@ final class XdpArrivalReader {
         .collect(Collectors.toSet());
   }
 
-  /** A mark service that is not limited to single addresses may be for any VIP. */
-  private Set<InetAddress> growingAddresses(DataPlane open, ReadArrivals request) {
+  /**
+   * Returns the VIPs that have had packets, and adds the replying servers to {@code senders}. A mark
+   * service that is not limited to single addresses may be for any VIP.
+   */
+  private Set<InetAddress> growingAddresses(
+      DataPlane open, ReadArrivals request, Map<InetAddress, String> senders) {
     Set<InetAddress> vips = new HashSet<>(request.own());
     vips.addAll(request.absent().keySet());
     Map<String, Long> current = new HashMap<>(open.status().verdicts());
@@ -144,15 +150,40 @@ final class XdpArrivalReader {
     }
     Map<VirtualServer.Key, Long> before = packets;
     packets = new HashMap<>();
+    Map<VirtualServer.Key, List<DataPlane.RealCounters>> serversBefore = servers;
+    servers = new HashMap<>();
     for (DataPlane.ServiceCounters service : open.counters(services.keySet())) {
       long count = service.counters().inPackets();
       packets.put(service.key(), count);
+      if (!request.natServers().isEmpty()) {
+        servers.put(service.key(), service.reals());
+        replying(serversBefore.getOrDefault(service.key(), List.of()), service.reals())
+            .filter(request.natServers()::contains)
+            .forEach(server -> senders.put(server, ""));
+      }
       if (before.getOrDefault(service.key(), count) != count) {
         growing.addAll(services.getOrDefault(service.key(), Set.of()));
       }
     }
     growing.retainAll(vips);
     return growing;
+  }
+
+  /**
+   * Returns the servers that have replied without a request from here. Replies to forwarded requests
+   * may be for this host's containers, and the VIP's watch covers those for other clients.
+   */
+  private static Stream<InetAddress> replying(
+      List<DataPlane.RealCounters> before, List<DataPlane.RealCounters> now) {
+    Map<ServiceTable.RealKey, DataPlane.Counters> earlier = new HashMap<>();
+    before.forEach(real -> earlier.put(real.key(), real.counters()));
+    return now.stream()
+        .filter(real -> {
+          DataPlane.Counters then = earlier.getOrDefault(real.key(), real.counters());
+          return real.counters().outPackets() > then.outPackets()
+              && real.counters().inPackets() == then.inPackets();
+        })
+        .map(real -> real.key().address());
   }
 
   /**

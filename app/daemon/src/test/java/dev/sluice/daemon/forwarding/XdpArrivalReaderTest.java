@@ -48,9 +48,11 @@ class XdpArrivalReaderTest {
                   });
   private final XdpArrivalReader reader = new XdpArrivalReader(() -> plane, () -> table);
   private int traces;
+  private long repliesPerReading;
+  private long replies;
 
   private DataPlane.Status status() {
-    long all = packets.values().stream().mapToLong(Long::longValue).sum();
+    long all = replies + packets.values().stream().mapToLong(Long::longValue).sum();
     var card = new DataPlane.Attachment("eth0", CARD, "xdp-native", "");
     return new DataPlane.Status("xdp", "native", false, List.of(card), Map.of("forwarded", all));
   }
@@ -62,7 +64,9 @@ class XdpArrivalReaderTest {
             new DataPlane.ServiceCounters(
                 key,
                 new DataPlane.Counters(0, packets.getOrDefault(key.address(), 0L), 0, 0, 0),
-                List.of()))
+                List.of(
+                    new DataPlane.RealCounters(
+                        Blocks.ONE, 0, 0, new DataPlane.Counters(0, 0, replies, 0, 0)))))
         .toList();
   }
 
@@ -90,10 +94,11 @@ class XdpArrivalReaderTest {
 
   /** Returns for each reading the sender of a VIP's clients, "?" for a doubt, or "-" for none. */
   private List<String> read(InetAddress vip, int readings) {
-    var request = new ReadArrivals(Map.of(WEB, "eth0", MAIL, "eth0"), Set.of(), Set.of(), Set.of());
+    var request = new ReadArrivals(Map.of(WEB, "eth0", MAIL, "eth0"), Set.of(), Set.of(), Set.of(), Set.of(Blocks.ONE.address()));
     return IntStream.range(0, readings)
         .mapToObj(_ -> {
           traffic.keySet().forEach(busy -> packets.merge(busy, 1L, Long::sum));
+          replies += repliesPerReading;
           Map<InetAddress, String> senders = new HashMap<>();
           Map<InetAddress, String> unknown = new HashMap<>();
           reader.read(request, senders, unknown);
@@ -124,5 +129,14 @@ class XdpArrivalReaderTest {
 
     traffic.put(WEB, CARD);
     assertThat(read(WEB, 30)).doesNotContain("-").contains(ROUTER);
+  }
+
+  @Test
+  void translatedRepliesShowTheirServer() {
+    assertThat(read(Blocks.ONE.address(), 2)).containsOnly("-");
+    repliesPerReading = 1;
+    assertThat(read(Blocks.ONE.address(), 2)).containsOnly("");
+    repliesPerReading = 0;
+    assertThat(read(Blocks.ONE.address(), 2)).containsOnly("-");
   }
 }

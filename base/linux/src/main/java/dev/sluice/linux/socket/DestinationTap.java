@@ -20,7 +20,7 @@ import java.util.List;
 
 /**
  * A packet socket (packet(7)) that samples the frames which are sent to this host's MAC address for
- * certain IP addresses. Like tcpdump, it sees them before tc and the firewall, but after XDP.
+ * certain IP addresses, or for it to route from certain addresses. Like tcpdump, it sees them before tc and the firewall, but after XDP.
  *
  * <p>The kernel filters the frames, and drops what does not fit into a small buffer, so heavy
  * traffic costs the reader nothing. It requires CAP_NET_RAW. One thread at a time may use it.
@@ -28,6 +28,9 @@ import java.util.List;
 public final class DestinationTap implements AutoCloseable {
   /** The number of addresses whose filter fits the memory that older kernels give a socket. */
   public static final int MAX_ADDRESSES = 400;
+
+  /** The number of this host's addresses that {@link #selectRouted} adds to a filter. */
+  private static final int MAX_OWN_ADDRESSES = 32;
 
   private static final int SOL_PACKET = 263;
   private static final int PACKET_IGNORE_OUTGOING = 23;
@@ -52,6 +55,8 @@ public final class DestinationTap implements AutoCloseable {
   private static final int ETHER_TYPE = 12;
   private static final int IPV4 = 0x0800;
   private static final int IPV6 = 0x86dd;
+  private static final int SOURCE4 = 26;
+  private static final int SOURCE6 = 22;
   private static final int DESTINATION4 = 30;
   private static final int DESTINATION6 = 38;
   private static final int HEADER_BYTES = 54;
@@ -63,7 +68,7 @@ public final class DestinationTap implements AutoCloseable {
   private int seenDrops;
 
   /** One sampled frame. */
-  public record Frame(InetAddress destination, MacAddress sender) {}
+  public record Frame(InetAddress source, InetAddress destination, MacAddress sender) {}
 
   private DestinationTap(int fd) {
     this.fd = fd;
@@ -112,10 +117,40 @@ public final class DestinationTap implements AutoCloseable {
       program.add(DROP);
     }
     program.add(new Instruction(LOAD_HALF, 0, 0, ETHER_TYPE));
-    appendFamily(program, IPV4, DESTINATION4, lastWords(destinations, 4));
-    appendFamily(program, IPV6, DESTINATION6 + 12, lastWords(destinations, 16));
+    appendFamily(program, IPV4, lookUp(DESTINATION4, lastWords(destinations, 4)));
+    appendFamily(program, IPV6, lookUp(DESTINATION6 + 12, lastWords(destinations, 16)));
     program.add(DROP);
     SocketFilter.attach(fd, program, "packet socket");
+  }
+
+  /**
+   * Samples the frames from these sources that are not for one of this host's addresses. The filter
+   * has room only for the first own addresses, so the reader must drop the frames for the others.
+   */
+  public void selectRouted(Collection<InetAddress> sources, Collection<InetAddress> own) {
+    List<InetAddress> first = own.stream().limit(MAX_OWN_ADDRESSES).toList();
+    List<Instruction> program = new ArrayList<>();
+    require(program, PACKET_TYPE, PACKET_HOST);
+    require(program, HARDWARE_TYPE, ARPHRD_ETHER);
+    program.add(new Instruction(LOAD_HALF, 0, 0, ETHER_TYPE));
+    List<Instruction> ipv4 = dropAny(DESTINATION4, lastWords(first, 4));
+    ipv4.addAll(lookUp(SOURCE4, lastWords(sources, 4)));
+    appendFamily(program, IPV4, ipv4);
+    List<Instruction> ipv6 = dropAny(DESTINATION6 + 12, lastWords(first, 16));
+    ipv6.addAll(lookUp(SOURCE6 + 12, lastWords(sources, 16)));
+    appendFamily(program, IPV6, ipv6);
+    program.add(DROP);
+    SocketFilter.attach(fd, program, "packet socket");
+  }
+
+  private static List<Instruction> dropAny(int offset, List<Integer> keys) {
+    List<Instruction> code = new ArrayList<>();
+    code.add(new Instruction(LOAD_WORD, 0, 0, offset));
+    for (int key : keys) {
+      code.add(new Instruction(JUMP_EQUAL, 0, 1, key));
+      code.add(DROP);
+    }
+    return code;
   }
 
   private static void require(List<Instruction> program, int field, int value) {
@@ -134,13 +169,16 @@ public final class DestinationTap implements AutoCloseable {
         .toList();
   }
 
-  private static void appendFamily(
-      List<Instruction> program, int etherType, int offset, List<Integer> keys) {
-    List<Instruction> search = search(keys);
+  private static void appendFamily(List<Instruction> program, int etherType, List<Instruction> code) {
     program.add(new Instruction(JUMP_EQUAL, 1, 0, etherType));
-    program.add(new Instruction(JUMP, 0, 0, 1 + search.size()));
-    program.add(new Instruction(LOAD_WORD, 0, 0, offset));
-    program.addAll(search);
+    program.add(new Instruction(JUMP, 0, 0, code.size()));
+    program.addAll(code);
+  }
+
+  private static List<Instruction> lookUp(int offset, List<Integer> keys) {
+    List<Instruction> code = search(keys);
+    code.addFirst(new Instruction(LOAD_WORD, 0, 0, offset));
+    return code;
   }
 
   /** Returns a binary search of the sorted keys, which accepts or drops the frame. */
@@ -180,8 +218,10 @@ public final class DestinationTap implements AutoCloseable {
           boolean ipv4 = frame.get(JAVA_BYTE, ETHER_TYPE) == IPV4 >> 8;
           MemorySegment destination =
               ipv4 ? frame.asSlice(DESTINATION4, 4) : frame.asSlice(DESTINATION6, 16);
+          MemorySegment source = ipv4 ? frame.asSlice(SOURCE4, 4) : frame.asSlice(SOURCE6, 16);
           frames.add(
               new Frame(
+                  Addresses.of(source.toArray(JAVA_BYTE)),
                   Addresses.of(destination.toArray(JAVA_BYTE)),
                   MacAddress.of(frame.asSlice(SOURCE_MAC, 6).toArray(JAVA_BYTE))));
         }

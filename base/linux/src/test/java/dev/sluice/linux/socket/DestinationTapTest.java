@@ -34,9 +34,20 @@ class DestinationTapTest {
 
   private static void send(
       PacketSocket socket, Link from, MacAddress sender, MacAddress station, InetAddress to) {
+    send(socket, from, sender, station, to, to);
+  }
+
+  private static void send(
+      PacketSocket socket,
+      Link from,
+      MacAddress sender,
+      MacAddress station,
+      InetAddress source,
+      InetAddress to) {
     boolean ipv4 = to instanceof Inet4Address;
     ByteBuffer frame = ByteBuffer.allocate(60).put(station.bytes()).put(sender.bytes());
     frame.putShort((short) (ipv4 ? 0x0800 : 0x86dd)).put(ipv4 ? 30 : 38, to.getAddress());
+    frame.put(ipv4 ? 26 : 22, source.getAddress());
     try (Arena arena = Arena.ofConfined()) {
       assertThat(socket.send(from.index(), arena.allocateFrom(JAVA_BYTE, frame.array()), 60))
           .isEqualTo(60);
@@ -71,7 +82,32 @@ class DestinationTapTest {
         }
         assertThat(seen)
             .containsExactlyInAnyOrderElementsOf(
-                selected.stream().map(a -> new Frame(a, ROUTER)).toList());
+                selected.stream().map(a -> new Frame(a, a, ROUTER)).toList());
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"192.0.2.", "2001:db8::"})
+  void onlyWhatASelectedSourceRoutesThroughThisHostIsSampled(String network) throws Exception {
+    InetAddress own = InetAddress.ofLiteral(network + 1);
+    InetAddress server = InetAddress.ofLiteral(network + 2);
+    InetAddress client = InetAddress.ofLiteral(network + 3);
+    try (TwoNamespaces pair = TwoNamespaces.make()) {
+      Link left = pair.inLeft(() -> link("left"));
+      Link right = pair.inRight(() -> link("right"));
+      try (PacketSocket sender = pair.inLeft(PacketSocket::open);
+          DestinationTap tap = pair.inRight(() -> DestinationTap.open(0))) {
+        tap.selectRouted(List.of(server), List.of(own));
+        send(sender, left, ROUTER, right.mac(), server, own);
+        send(sender, left, ROUTER, right.mac(), client, server);
+        send(sender, left, ROUTER, DIRECTOR, server, server);
+        send(sender, left, ROUTER, right.mac(), server, client);
+        List<Frame> seen = new ArrayList<>();
+        while (seen.isEmpty() && !Thread.currentThread().isInterrupted()) {
+          seen.addAll(tap.read());
+        }
+        assertThat(seen).containsExactly(new Frame(server, client, ROUTER));
       }
     }
   }

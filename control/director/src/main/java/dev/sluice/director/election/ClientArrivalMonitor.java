@@ -5,7 +5,7 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.director.address.VipOwnershipTable;
 import dev.sluice.director.catalog.ServiceReconciler;
@@ -15,6 +15,7 @@ import dev.sluice.director.port.DirectorEffect.ReadArrivals;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.port.EffectOutbox;
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Wording;
 import dev.sluice.sync.ClientArrivalReport;
 import dev.sluice.sync.ClientArrivalReport.Misdirected;
 import dev.sluice.sync.DirectorSummary;
@@ -27,11 +28,11 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Observes at which director the clients of the VRRP addresses arrive, once a second.
@@ -40,6 +41,8 @@ import java.util.stream.Stream;
  * not followed the last move. The peers learn of them, so that the master repeats its gratuitous
  * ARP, and a drain waits for their end. They never move a VIP. Clients that arrive at a master give
  * it seniority.
+ *
+ * <p>A drain also waits for NAT servers that still route their replies through this director.
  */
 public final class ClientArrivalMonitor {
   /** How long no client must have arrived for a move to be finished. */
@@ -63,6 +66,8 @@ public final class ClientArrivalMonitor {
    */
   private static final int SENIORITY_INTERVALS = 3;
 
+  private static final int MAX_NAMED_SERVERS = 3;
+
   private final Supplier<Configuration> configuration;
   private final VipOwnershipTable addresses;
   private final ServiceReconciler services;
@@ -73,6 +78,11 @@ public final class ClientArrivalMonitor {
   private ReadArrivals lastRead = ReadArrivals.NONE;
   private final Map<InetAddress, Watch> watches = new LinkedHashMap<>();
   private Set<InetAddress> servedHere = Set.of();
+  private boolean wasDrained;
+
+  /** The replies of all NAT servers, with the latest servers as their sender; null if not watched. */
+  private @Nullable Watch replies;
+
   private long seenServicesVersion = -1;
   private long seenRoleChanges = -1;
   private boolean due;
@@ -128,6 +138,11 @@ public final class ClientArrivalMonitor {
       return Math.max(nanos, gapNanos < QUIET_NANOS ? 0 : Math.min(2 * gapNanos, EPISODE_NANOS));
     }
 
+    boolean isQuiet(long now) {
+      // The ticks come a little late, by different amounts.
+      return now - busyNanos >= stretch(QUIET_NANOS) - ClockReading.SECOND / 100;
+    }
+
     boolean isWithin(long nanos, long now) {
       return firstMisdirectedNanos != ClockReading.NEVER && now - lastMisdirectedNanos < nanos;
     }
@@ -154,11 +169,13 @@ public final class ClientArrivalMonitor {
     due = true;
   }
 
-  /** Requests a reading if one is due, or if an address has moved. */
+  /** Requests a reading if one is due, if an address has moved, or if a drain has begun. */
   public void reconcile() {
-    if (!due && seenRoleChanges == addresses.roleChanges()) {
+    boolean drained = isDrained();
+    if (!due && seenRoleChanges == addresses.roleChanges() && wasDrained == drained) {
       return;
     }
+    wasDrained = drained;
     due = false;
     seenRoleChanges = addresses.roleChanges();
     updatePeerReports();
@@ -167,6 +184,11 @@ public final class ClientArrivalMonitor {
       lastRead = next;
       out.add(next);
     }
+  }
+
+  private boolean isDrained() {
+    return instances.all().stream().anyMatch(i -> i.standbySince() != null)
+        && instances.all().stream().noneMatch(i -> i.state() == VrrpState.MASTER);
   }
 
   private void updatePeerReports() {
@@ -206,7 +228,8 @@ public final class ClientArrivalMonitor {
           .filter(line -> !addresses.owners().announced().contains(line.address()))
           .forEach(line -> {
             if (!addresses.isMasterOf(line.address())) {
-              absent.put(line.address(), deviceOf(line, instance));
+              // A switch may flood the frames for a virtual MAC, but they are not for its parent.
+              absent.put(line.address(), instance.interfaceOf(line));
             } else if (needsClients) {
               own.add(line.address());
             }
@@ -228,18 +251,18 @@ public final class ClientArrivalMonitor {
         .filter(instance -> instance.state() != VrrpState.MASTER)
         .flatMap(instance -> Stream.ofNullable(instance.master()))
         .forEach(directors::add);
-    return new ReadArrivals(absent, own, servedHere, directors);
+    Set<InetAddress> replying = wasDrained ? natServersOf(absent.keySet()) : Set.of();
+    return new ReadArrivals(absent, own, servedHere, directors, replying);
   }
 
-  /**
-   * Returns the interface on which clients of an address arrive. Frames for a virtual MAC are not
-   * addressed to its parent, so a switch that floods them raises nothing there.
-   */
-  private static String deviceOf(VirtualAddress line, VrrpInstance instance) {
-    String device = line.device();
-    return device == null || device.equals(instance.ownDevice())
-        ? Objects.requireNonNullElse(instance.interfaceName(), "")
-        : device;
+  private Set<InetAddress> natServersOf(Set<InetAddress> vips) {
+    return services.activeTable().services().stream()
+        .filter(service -> service.key().mark() != 0 || vips.contains(service.key().address()))
+        .flatMap(service -> service.reals().stream())
+        .filter(real -> real.method() == ForwardingMethod.NAT)
+        .map(real -> real.key().address())
+        .filter(server -> !vips.contains(server))
+        .collect(Collectors.toSet());
   }
 
   /** Handles the result of a reading. */
@@ -265,6 +288,7 @@ public final class ClientArrivalMonitor {
       }
     }
     misdirected = found;
+    updateReplies(seen, now);
     atPeers.replaceAll((_, peer) ->
         peer.connected
             ? peer
@@ -273,6 +297,25 @@ public final class ClientArrivalMonitor {
                 false,
                 peer.misdirected.stream().filter(one -> !hasFollowed(one, seen)).toList()));
     updateSeniority(seen.senders().keySet(), now);
+  }
+
+  private void updateReplies(DirectorInput.Arrivals seen, long now) {
+    Set<InetAddress> servers = lastRead.natServers();
+    Watch watch = servers.isEmpty() ? null : replies == null ? new Watch(now) : replies;
+    replies = watch;
+    if (watch != null) {
+      watch.doubt =
+          servers.stream()
+              .flatMap(server -> Stream.ofNullable(seen.unknown().get(server)))
+              .findFirst()
+              .orElse("");
+      watch.busyNanos = watch.doubt.isEmpty() ? watch.busyNanos : now;
+      List<String> replying =
+          seen.senders().keySet().stream().filter(servers::contains).map(Addresses::text).sorted().toList();
+      if (!replying.isEmpty()) {
+        watch.onClient(Wording.abbreviate(replying, MAX_NAMED_SERVERS, name -> name), now);
+      }
+    }
   }
 
   private static boolean hasFollowed(Misdirected one, DirectorInput.Arrivals seen) {
@@ -306,10 +349,12 @@ public final class ClientArrivalMonitor {
     boolean futile = !waitingFor.isEmpty();
     for (InetAddress address : lastRead.absent().keySet()) {
       Watch watch = watches.getOrDefault(address, new Watch(readAtNanos));
-      // The ticks come a little late, by different amounts.
-      if (readAtNanos - watch.busyNanos < watch.stretch(QUIET_NANOS) - ClockReading.SECOND / 100) {
+      if (!watch.isQuiet(readAtNanos)) {
         waitingFor.add(describeWait(Addresses.text(address), watch));
       }
+    }
+    if (replies != null && !replies.isQuiet(readAtNanos)) {
+      waitingFor.add(describeReplies(replies));
     }
     return new ServerWaitAnswer(
         waitingFor.isEmpty(), futile, 0, 0, waitingFor.stream().distinct().toList(), List.of());
@@ -321,6 +366,16 @@ public final class ClientArrivalMonitor {
     }
     return watch.lastMisdirectedNanos == watch.busyNanos
         ? "clients of " + address + " still arrive here, from the MAC address " + watch.sender
+        : "clients may still be on their way here";
+  }
+
+  private static String describeReplies(Watch watch) {
+    if (!watch.doubt.isEmpty()) {
+      return "replies of NAT servers may still arrive here: " + watch.doubt;
+    }
+    return watch.lastMisdirectedNanos == watch.busyNanos
+        ? "NAT servers still send their replies to this director (%s): their gateway must be an address that moves with the VIP, without a static or stale ARP entry"
+            .formatted(watch.sender)
         : "clients may still be on their way here";
   }
 

@@ -105,16 +105,18 @@ public sealed interface DirectorEffect {
    *     directors' frames do not count. Some clouds give all neighbors the same MAC address, so no
    *     sender is ignored for other addresses
    * @param directors the addresses of the other directors
+   * @param natServers the servers that should no longer route their replies through this host
    */
   record ReadArrivals(
       Map<InetAddress, String> absent,
       Set<InetAddress> own,
       Set<InetAddress> servedHere,
-      Set<InetAddress> directors)
+      Set<InetAddress> directors,
+      Set<InetAddress> natServers)
       implements Immediate {
     /** Ends all watches. */
     public static final ReadArrivals NONE =
-        new ReadArrivals(Map.of(), Set.of(), Set.of(), Set.of());
+        new ReadArrivals(Map.of(), Set.of(), Set.of(), Set.of(), Set.of());
   }
 
   /**

@@ -319,7 +319,8 @@ public sealed interface DirectorInput {
    * The result of {@link DirectorEffect.ReadArrivals}.
    *
    * @param senders the addresses that have had packets, each with the source MAC address of one,
-   *     which is empty if XDP has forwarded the packets of a master
+   *     which is empty if XDP has forwarded the packets of a master. The NAT servers that have
+   *     routed packets through this host are listed too, with an empty string
    * @param unknown the addresses that may have had packets, each with the reason for the doubt
    */
   record Arrivals(Map<InetAddress, String> senders, Map<InetAddress, String> unknown)

@@ -5,11 +5,14 @@ import static dev.sluice.director.testing.Blocks.instance;
 import static dev.sluice.director.testing.Blocks.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.maintenance.DirectorOrder;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.testing.ProblemLifecycle;
 import dev.sluice.director.plan.HostAddresses;
 import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.HandoverCommand;
+import dev.sluice.director.testing.Blocks;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.director.testing.TestPair;
 import dev.sluice.sync.SyncSnapshot.Stage;
@@ -112,6 +115,25 @@ class ClientArrivalMonitorTest {
     assertThat(pair.a.view().directorWaitStatus().done()).isFalse();
     pair.pass(1_000);
     assertThat(pair.a.view().directorWaitStatus().done()).isTrue();
+  }
+
+  @Test
+  void aDrainWaitsForNatServersThatStillReplyHere() {
+    String nat = service().replace("lb_kind DR", "lb_kind NAT");
+    var natPair = new TestPair(instance(150) + nat, instance(100) + nat);
+    natPair.a.arrivals = Map.of(Blocks.ONE.address(), "");
+    natPair.order(
+        new HandoverCommand.DrainDirector(new DirectorOrder(false, false, true, false, "ann")));
+    natPair.pass(10_000);
+    assertThat(natPair.a.view().directorWaitStatus().waitingFor())
+        .singleElement()
+        .asString()
+        .contains("replies to this director (192.0.2.21)");
+    assertThat(natPair.b.last(DirectorEffect.ReadArrivals.class).natServers()).isEmpty();
+
+    natPair.a.arrivals = Map.of();
+    natPair.pass(3_000);
+    assertThat(natPair.a.view().directorWaitStatus().done()).isTrue();
   }
 
   @Test

@@ -8,6 +8,7 @@ import dev.sluice.config.model.track.Tracking;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +51,17 @@ public record VrrpInstance(
   public @Nullable String device() {
     String own = ownDevice();
     return own == null ? link.interfaceName() : own;
+  }
+
+  /**
+   * Returns the interface on which the clients of one of the instance's addresses arrive, which is
+   * the parent of a virtual MAC. The name is empty if neither the line nor the instance has one.
+   */
+  public String interfaceOf(VirtualAddress line) {
+    String device = line.device();
+    return device == null || device.equals(ownDevice())
+        ? Objects.requireNonNullElse(interfaceName(), "")
+        : device;
   }
 
   /** Returns a copy with other addresses, routes or rules. */
