@@ -8,18 +8,22 @@ import dev.sluice.config.SourcePosition;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.SelectedService;
 import dev.sluice.config.model.service.VirtualServerGroup;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.config.model.vrrp.VrrpSyncGroup;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.lvs.EbpfServiceRules;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Adds the diagnostics that {@code sluice check} reports in addition to those of the configuration
  * parser: an empty file, a service that the eBPF data plane refuses, a firewall-mark service
- * without a {@code match} line, and tracker weights that are too small. The warnings make {@code
+ * without a {@code match} line, a VIP whose program nothing watches, and tracker weights that are too small. The warnings make {@code
  * --strict} fail.
  */
 final class ExtraConfigDiagnostics {
@@ -57,6 +61,7 @@ final class ExtraConfigDiagnostics {
                     + " ipvs'"));
       }
     }
+    unwatchedProgram(loaded).ifPresent(all::add);
     if (!ipvs) {
       all.addAll(unsupportedServices(loaded));
     }
@@ -74,6 +79,42 @@ final class ExtraConfigDiagnostics {
         loaded.positions(),
         loaded.onIpvs(),
         loaded.text());
+  }
+
+  /**
+   * Without a virtual server, a program on the master must serve the VIPs, unless the master is a
+   * router. A router has VIPs on several interfaces, or routes.
+   */
+  private static Optional<Diagnostic> unwatchedProgram(LoadResult loaded) {
+    Configuration file = loaded.configuration();
+    List<VrrpInstance> instances =
+        file.vrrpInstances().stream().filter(i -> !i.held().addresses().isEmpty()).toList();
+    long interfaces =
+        instances.stream()
+            .flatMap(i -> i.held().addresses().stream().map(i::interfaceOf))
+            .distinct()
+            .count();
+    boolean watches =
+        Stream.concat(
+                instances.stream().map(VrrpInstance::tracking),
+                file.syncGroups().stream().map(VrrpSyncGroup::tracking))
+            .flatMap(t -> Stream.of(t.programs(), t.scripts(), t.processes(), t.files()))
+            .anyMatch(trackers -> !trackers.isEmpty());
+    if (file.hasServices()
+        || watches
+        || interfaces != 1
+        || instances.stream().anyMatch(i -> !i.held().routes().isEmpty())) {
+      return Optional.empty();
+    }
+    String name = instances.getFirst().name();
+    return Optional.of(
+        diagnostic(
+            Diagnostic.Severity.INFO,
+            "program-not-tracked",
+            loaded.positions().of("vrrp_instance " + name).orElse(null),
+            "nothing watches the program that serves the VIP of " + name,
+            "if that program fails, the VIP stays on its machine, and clients are refused",
+            "add track_program or track_script to the instance, unless this machine only routes"));
   }
 
   private static List<Diagnostic> unsupportedServices(LoadResult loaded) {
