@@ -105,7 +105,7 @@ public final class Director {
             parts.vipProber()::reconcile,
             this::choosePrimaries,
             parts.paths()::reconcile,
-            this::applyTable,
+            now -> parts.services().applyTable(now, table -> parts.paths().onTable(table, now)),
             _ -> parts.services().readPlacement(),
             parts.changes()::commitOrRollBack,
             this::protectConnections,
@@ -241,19 +241,6 @@ public final class Director {
     if (parts.primaries().reconcile(now)) {
       parts.services().cancelBackoff();
     }
-  }
-
-  /** Refusals must be held back before the plane gets a table without servers. */
-  private void applyTable(ClockReading now) {
-    parts.syncPolicy().holdRefusals(parts.paths().holdsRefusals());
-    parts
-        .services()
-        .applyTable(
-            now,
-            table -> {
-              parts.paths().onTable(table, now);
-              parts.syncPolicy().holdRefusals(parts.paths().holdsRefusals());
-            });
   }
 
   private void configure(DirectorInput.Configured input, ClockReading now) {

@@ -216,7 +216,7 @@ record DirectorComponents(
         kubernetes,
         readiness,
         quorums,
-        new PathComparison(catalog, addresses, plane, peers, seed, out),
+        new PathComparison(catalog, addresses, plane, peers, syncPolicy, seed, out),
         instances,
         arrivals,
         new GarpRefresher(loader, arrivals, peers, instances, out),

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Adds the diagnostics that {@code sluice check} reports in addition to those of the configuration
  * parser: an empty file, a service that the eBPF data plane refuses, a firewall-mark service
- * without a {@code match} line, a VIP whose program nothing watches, and tracker weights that are too small. The warnings make {@code
- * --strict} fail.
+ * without a {@code match} line, a VIP whose program nothing watches, and tracker weights that are
+ * too small. The warnings make {@code --strict} fail.
  */
 final class ExtraConfigDiagnostics {
   private ExtraConfigDiagnostics() {}

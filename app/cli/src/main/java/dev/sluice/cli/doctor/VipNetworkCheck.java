@@ -59,7 +59,8 @@ final class VipNetworkCheck {
                 && own.stream().noneMatch(a -> a.covers(vip.address()))) {
               foreign.add(vip.address());
             }
-            List<String> cards = answeringCards(vip.address(), instance.interfaceOf(vip), own, kernel);
+            List<String> cards =
+                answeringCards(vip.address(), instance.interfaceOf(vip), own, kernel);
             if (cards.size() > 1) {
               answeredBy.computeIfAbsent(cards, _ -> new ArrayList<>()).add(vip.address());
             }

@@ -79,7 +79,9 @@ public final class ClientArrivalReader {
   }
 
   private Set<InetAddress> hostAddresses() {
-    return netlink().addresses().stream().map(InterfaceAddress::address).collect(Collectors.toSet());
+    return netlink().addresses().stream()
+        .map(InterfaceAddress::address)
+        .collect(Collectors.toSet());
   }
 
   private void collect(

@@ -36,7 +36,8 @@ final class NatReplyReader {
       Map<InetAddress, String> unknown) {
     for (Tap tap : taps) {
       tap.socket.read().stream()
-          .filter(frame -> tap.servers.contains(frame.source()) && !own.contains(frame.destination()))
+          .filter(
+              frame -> tap.servers.contains(frame.source()) && !own.contains(frame.destination()))
           .forEach(frame -> senders.put(frame.source(), ""));
       if (tap.socket.hasOverflowed() && tap.servers.stream().noneMatch(senders::containsKey)) {
         tap.servers.forEach(server -> unknown.put(server, "other packets have crowded them out"));

@@ -124,8 +124,8 @@ final class XdpArrivalReader {
   }
 
   /**
-   * Returns the VIPs that have had packets, and adds the replying servers to {@code senders}. A mark
-   * service that is not limited to single addresses may be for any VIP.
+   * Returns the VIPs that have had packets, and adds the replying servers to {@code senders}. A
+   * mark service that is not limited to single addresses may be for any VIP.
    */
   private Set<InetAddress> growingAddresses(
       DataPlane open, ReadArrivals request, Map<InetAddress, String> senders) {
@@ -170,8 +170,8 @@ final class XdpArrivalReader {
   }
 
   /**
-   * Returns the servers that have replied without a request from here. Replies to forwarded requests
-   * may be for this host's containers, and the VIP's watch covers those for other clients.
+   * Returns the servers that have replied without a request from here. Replies to forwarded
+   * requests may be for this host's containers, and the VIP's watch covers those for other clients.
    */
   private static Stream<InetAddress> replying(
       List<DataPlane.RealCounters> before, List<DataPlane.RealCounters> now) {

@@ -94,7 +94,13 @@ class XdpArrivalReaderTest {
 
   /** Returns for each reading the sender of a VIP's clients, "?" for a doubt, or "-" for none. */
   private List<String> read(InetAddress vip, int readings) {
-    var request = new ReadArrivals(Map.of(WEB, "eth0", MAIL, "eth0"), Set.of(), Set.of(), Set.of(), Set.of(Blocks.ONE.address()));
+    var request =
+        new ReadArrivals(
+            Map.of(WEB, "eth0", MAIL, "eth0"),
+            Set.of(),
+            Set.of(),
+            Set.of(),
+            Set.of(Blocks.ONE.address()));
     return IntStream.range(0, readings)
         .mapToObj(_ -> {
           traffic.keySet().forEach(busy -> packets.merge(busy, 1L, Long::sum));

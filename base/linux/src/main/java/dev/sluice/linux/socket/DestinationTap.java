@@ -20,7 +20,8 @@ import java.util.List;
 
 /**
  * A packet socket (packet(7)) that samples the frames which are sent to this host's MAC address for
- * certain IP addresses, or for it to route from certain addresses. Like tcpdump, it sees them before tc and the firewall, but after XDP.
+ * certain IP addresses, or for it to route from certain addresses. Like tcpdump, it sees them
+ * before tc and the firewall, but after XDP.
  *
  * <p>The kernel filters the frames, and drops what does not fit into a small buffer, so heavy
  * traffic costs the reader nothing. It requires CAP_NET_RAW. One thread at a time may use it.
@@ -169,7 +170,8 @@ public final class DestinationTap implements AutoCloseable {
         .toList();
   }
 
-  private static void appendFamily(List<Instruction> program, int etherType, List<Instruction> code) {
+  private static void appendFamily(
+      List<Instruction> program, int etherType, List<Instruction> code) {
     program.add(new Instruction(JUMP_EQUAL, 1, 0, etherType));
     program.add(new Instruction(JUMP, 0, 0, code.size()));
     program.addAll(code);

@@ -80,7 +80,9 @@ public final class ClientArrivalMonitor {
   private Set<InetAddress> servedHere = Set.of();
   private boolean wasDrained;
 
-  /** The replies of all NAT servers, with the latest servers as their sender; null if not watched. */
+  /**
+   * The replies of all NAT servers, with the latest servers as their sender; null if not watched.
+   */
   private @Nullable Watch replies;
 
   private long seenServicesVersion = -1;
@@ -311,7 +313,11 @@ public final class ClientArrivalMonitor {
               .orElse("");
       watch.busyNanos = watch.doubt.isEmpty() ? watch.busyNanos : now;
       List<String> replying =
-          seen.senders().keySet().stream().filter(servers::contains).map(Addresses::text).sorted().toList();
+          seen.senders().keySet().stream()
+              .filter(servers::contains)
+              .map(Addresses::text)
+              .sorted()
+              .toList();
       if (!replying.isEmpty()) {
         watch.onClient(Wording.abbreviate(replying, MAX_NAMED_SERVERS, name -> name), now);
       }

@@ -1,15 +1,15 @@
 package dev.sluice.director.handover;
 
-import dev.sluice.linux.Addresses;
-import java.net.InetAddress;
 import dev.sluice.api.rollout.KnownRevisions.OfDirector;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.election.MasterTracker;
 import dev.sluice.director.handover.SuccessorShortcoming.Kind;
 import dev.sluice.director.plan.ServiceNameLookup;
+import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Advice;
 import dev.sluice.sync.DirectorHealthReport.Service;
 import dev.sluice.sync.DirectorSummary.Impairment;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -132,7 +132,8 @@ record DirectorComparison(List<SuccessorShortcoming> differences, Set<Kind> gain
         ? List.of()
         : director.election().unforwarded().stream()
             .filter(vip -> !other.election().unforwarded().contains(vip))
-            .filter(vip -> services.keySet().stream().noneMatch(s -> s.mark() != 0 || s.address().equals(vip)))
+            .filter(vip ->
+                services.keySet().stream().noneMatch(s -> s.mark() != 0 || s.address().equals(vip)))
             .toList();
   }
 

@@ -1,7 +1,7 @@
 package dev.sluice.director.handover;
 
-import dev.sluice.director.cluster.PeerServingAbility;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.cluster.PeerServingAbility;
 import dev.sluice.director.handover.DirectorServingState.Election;
 import dev.sluice.director.handover.SuccessorShortcoming.Kind;
 import dev.sluice.director.override.DrainedDirectorHosts;
@@ -196,7 +196,9 @@ final class HealthReportComparer {
     return new Election(
         routers,
         addressesMissingLocally(group, other),
-        group.addresses().stream().filter(context.readiness().unforwardedAddresses()::containsKey).toList(),
+        group.addresses().stream()
+            .filter(context.readiness().unforwardedAddresses()::containsKey)
+            .toList(),
         missingBlock != null
             ? missingBlock.fact()
             : context.floating().groupOf(group.names()).preemptionBlocker(),
@@ -235,7 +237,10 @@ final class HealthReportComparer {
     return new Election(
         routers,
         group.addressesMissingAt(summary),
-        group.addresses().stream().filter(vip -> PeerServingAbility.of(summary, List.of(vip)) == PeerServingAbility.CANNOT_FORWARD).toList(),
+        group.addresses().stream()
+            .filter(vip ->
+                PeerServingAbility.of(summary, List.of(vip)) == PeerServingAbility.CANNOT_FORWARD)
+            .toList(),
         context.floating().groupOf(group.names()).blockerAtPeer(peer),
         TrackedProgramRules.failedProgram(context, group, routers),
         HandoverContext.isDrained(peer) ? standbyKind : null,

@@ -187,8 +187,12 @@ record VrrpFailoverGroup(List<Instance> members) {
 
   /** Returns the address of the current master as text, or null if the master is unknown. */
   @Nullable String masterAddress() {
-    InetAddress master = first().master();
-    return master == null ? null : Addresses.text(master);
+    // The members hear the new master one after the other.
+    return members.stream()
+        .flatMap(member -> Stream.ofNullable(member.master()))
+        .findFirst()
+        .map(Addresses::text)
+        .orElse(null);
   }
 
   /** Returns a response for a group that has not moved, which names its current master. */

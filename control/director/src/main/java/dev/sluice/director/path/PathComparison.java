@@ -5,6 +5,7 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.address.VipOwnershipTable;
 import dev.sluice.director.catalog.ServiceCatalog;
+import dev.sluice.director.cluster.ConnectionSyncPolicy;
 import dev.sluice.director.cluster.PeerServingAbility;
 import dev.sluice.director.cluster.PeerTracker;
 import dev.sluice.director.path.ProbeTrial.Stage;
@@ -44,6 +45,7 @@ public final class PathComparison {
   private final ServiceCatalog catalog;
   private final PlaneState plane;
   private final PeerTracker peers;
+  private final ConnectionSyncPolicy syncPolicy;
   private final PathScope scope = new PathScope();
   private final PathSuspects suspects;
   private final PathProber prober;
@@ -75,11 +77,13 @@ public final class PathComparison {
       VipOwnershipTable addresses,
       PlaneState plane,
       PeerTracker peers,
+      ConnectionSyncPolicy syncPolicy,
       long seed,
       EffectOutbox out) {
     this.catalog = catalog;
     this.plane = plane;
     this.peers = peers;
+    this.syncPolicy = syncPolicy;
     suspects = new PathSuspects(addresses, scope);
     prober = new PathProber(catalog, scope, seed, out);
     neighbors = new NeighborWatch(scope, prober);
@@ -102,10 +106,11 @@ public final class PathComparison {
     prober.on(probed);
   }
 
-  /** Notes the table that the data plane is about to get. */
+  /** Notes the table that the data plane is about to get, and holds refusals back before it. */
   public void onTable(ServiceTable table, ClockReading now) {
     if (scope.name() != null) {
       suspects.onTable(table).forEach(service -> serverlessSince.put(service, now.nanos()));
+      syncPolicy.holdRefusals(holdsRefusals());
     }
   }
 
@@ -132,6 +137,7 @@ public final class PathComparison {
       startRound(nanos);
     }
     reportFaults();
+    syncPolicy.holdRefusals(holdsRefusals());
   }
 
   private void answerPeers() {
@@ -291,7 +297,7 @@ public final class PathComparison {
    * Returns whether the plane should drop the SYNs that it would refuse, because a service has just
    * lost its last server, and a peer may yet get the clients.
    */
-  public boolean holdsRefusals() {
+  private boolean holdsRefusals() {
     return serverlessSince.keySet().stream()
             .filter(service -> suspects.isServerless(service) && suspects.isServedHere(service))
             .map(service -> new PathProbe(Kind.CHECKS, service))

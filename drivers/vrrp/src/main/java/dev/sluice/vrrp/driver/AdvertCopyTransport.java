@@ -19,7 +19,6 @@ import dev.sluice.vrrp.copy.AdvertCopySession;
 import dev.sluice.vrrp.copy.AdvertCopySettings;
 import dev.sluice.vrrp.copy.AdvertDeduplicator;
 import dev.sluice.vrrp.machine.VrrpMachineEvent;
-import dev.sluice.vrrp.machine.VrrpTimers;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.net.Inet4Address;
@@ -28,7 +27,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -393,8 +391,9 @@ final class AdvertCopyTransport {
       return;
     }
     OptionalLong arrival =
-        channel.onCopy(copy, receiveBuffer.receivedNanos(), intervalNanos(decoder));
-    RunningInstance instance = arrival.isEmpty() ? null : findRecipient(peer.instances, decoder);
+        channel.onCopy(copy, receiveBuffer.receivedNanos(), CopiedAdvert.intervalNanos(decoder));
+    RunningInstance instance =
+        arrival.isEmpty() ? null : CopiedAdvert.findRecipient(peer.instances, decoder);
     if (instance == null) {
       return;
     }
@@ -407,12 +406,13 @@ final class AdvertCopyTransport {
       engine.advertTransport.readPending(instance);
       alone = !copies.arrivals.matchCopy(source, decoder.priority(), arrivalNanos);
     }
-    peer.ipv6.onCopy(instance, source, alone, intervalNanos(decoder));
+    peer.ipv6.onCopy(instance, source, alone, CopiedAdvert.intervalNanos(decoder));
     if (alone
         && !peer.ipv6.blocks(instance)
         && (instance.secondPath.arrivals.matchDirect(source, decoder.priority(), arrivalNanos)
             || deliver(instance, arrivalNanos))) {
-      copies.arrivals.onCopy(source, decoder.priority(), arrivalNanos, intervalNanos(decoder));
+      copies.arrivals.onCopy(
+          source, decoder.priority(), arrivalNanos, CopiedAdvert.intervalNanos(decoder));
       copies.lastCopyPeer = peer;
       copies.dropBaseline = receiveBuffer.dropped();
       instance.count(VrrpCounter.COPY_USED);
@@ -423,38 +423,9 @@ final class AdvertCopyTransport {
   private boolean deliver(RunningInstance instance, long arrivalNanos) {
     boolean valid = engine.advertTransport.onCopy(instance, decoder, arrivalNanos);
     if (valid) {
-      recordForSecondPath(instance, decoder, arrivalNanos);
+      instance.secondPath.onDirect(decoder, arrivalNanos);
     }
     return valid;
-  }
-
-  private static void recordForSecondPath(
-      RunningInstance instance, AdvertDecoder advert, long arrivedNanos) {
-    if (instance.config().link().secondPath() != null) {
-      instance.secondPath.arrivals.onDirect(
-          advert.source(), advert.priority(), arrivedNanos, intervalNanos(advert));
-    }
-  }
-
-  static long intervalNanos(AdvertDecoder advert) {
-    return Math.max(1, advert.intervalCentis()) * VrrpTimers.CENTISECOND;
-  }
-
-  /** Returns the instance whose socket would have received the decoded advert, or null. */
-  static @Nullable RunningInstance findRecipient(
-      List<RunningInstance> instances, AdvertDecoder decoder) {
-    InetAddress destination = decoder.destination();
-    for (RunningInstance instance : instances) {
-      AdvertSocket advertSocket = instance.socket;
-      if (instance.config().virtualRouterId() == decoder.virtualRouterId()
-          && advertSocket != null
-          && destination.equals(
-              Objects.requireNonNullElse(
-                  advertSocket.key.group(), advertSocket.key.unicastSource()))) {
-        return instance;
-      }
-    }
-    return null;
   }
 
   /** Returns whether a directly received advert has already been delivered through its copy. */
@@ -473,7 +444,7 @@ final class AdvertCopyTransport {
 
   /** Records a valid direct advert, so that its copy is dropped as a duplicate. */
   void onDirectAdvert(RunningInstance instance, AdvertDecoder advert, long arrivedNanos) {
-    recordForSecondPath(instance, advert, arrivedNanos);
+    instance.secondPath.onDirect(advert, arrivedNanos);
     recordDirect(instance, advert, arrivedNanos);
   }
 
@@ -483,7 +454,7 @@ final class AdvertCopyTransport {
     copies.peers.forEach(peer -> peer.ipv6.onDirectAdvert(instance, advert.source()));
     if (!copies.peers.isEmpty()) {
       copies.arrivals.onDirect(
-          advert.source(), advert.priority(), arrivedNanos, intervalNanos(advert));
+          advert.source(), advert.priority(), arrivedNanos, CopiedAdvert.intervalNanos(advert));
     }
     engine.lifecycle.setOnlyCopies(
         instance, !copies.peers.isEmpty() && copies.arrivals.hasOnlyCopies(arrivedNanos));

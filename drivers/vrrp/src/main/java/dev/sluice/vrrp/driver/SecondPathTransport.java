@@ -68,6 +68,14 @@ final class SecondPathTransport {
     /** The verdict from which the instance's faults were last computed. */
     private Verdict applied = Verdict.LINKED;
 
+    /** Records an advert from the adverts' interface, so that its copy here is a duplicate. */
+    void onDirect(AdvertDecoder advert, long arrivedNanos) {
+      if (!peers.isEmpty()) {
+        arrivals.onDirect(
+            advert.source(), advert.priority(), arrivedNanos, CopiedAdvert.intervalNanos(advert));
+      }
+    }
+
     /** Returns whether the election continues although the adverts' interface has failed. */
     boolean replacesLink() {
       return applied == Verdict.CONTINUES;
@@ -365,9 +373,8 @@ final class SecondPathTransport {
       }
       case AdvertCopyMessage.Copy copy -> {
         if (decoder.load(copy.packet())) {
-          OptionalLong arrival =
-              guard.onCopy(copy, now, AdvertCopyTransport.intervalNanos(decoder));
-          RunningInstance instance = AdvertCopyTransport.findRecipient(peer.instances, decoder);
+          OptionalLong arrival = guard.onCopy(copy, now, CopiedAdvert.intervalNanos(decoder));
+          RunningInstance instance = CopiedAdvert.findRecipient(peer.instances, decoder);
           if (arrival.isPresent() && instance != null) {
             onCopy(instance, copy.fitness(), arrival.getAsLong());
           }
@@ -385,7 +392,7 @@ final class SecondPathTransport {
     InstancePath state = instance.secondPath;
     InetAddress source = decoder.source();
     int priority = decoder.priority();
-    long interval = AdvertCopyTransport.intervalNanos(decoder);
+    long interval = CopiedAdvert.intervalNanos(decoder);
     boolean ineligible = isIneligible(instance);
     boolean counts = state.rule.onCopy(sender, ineligible, priority, interval, arrivalNanos);
     applyVerdict(instance);

@@ -42,7 +42,8 @@ public record ServerGateway(
       return new ServerGateway(vipInstance, null, null);
     }
     boolean hasVip =
-        states.stream().anyMatch(i -> i.name().equals(vipInstance) && i.state() == VrrpState.MASTER);
+        states.stream()
+            .anyMatch(i -> i.name().equals(vipInstance) && i.state() == VrrpState.MASTER);
     VrrpStatus.Instance elsewhere =
         states.stream()
             .filter(i -> i.name().equals(gateway.instance()) && i.state() != VrrpState.MASTER)

@@ -105,7 +105,9 @@ class SplitBrainWatchTest {
 
   @Test
   void aPeerThatSyncShowsAsMasterIsNamedWithoutAnyAdvert() {
-    var pair = new TestPair(Blocks.instance(150) + Blocks.service(), Blocks.instance(100) + Blocks.service());
+    var pair =
+        new TestPair(
+            Blocks.instance(150) + Blocks.service(), Blocks.instance(100) + Blocks.service());
     var ofA = new ServiceDiagnostics(pair.a.view(), _ -> {}, _ -> {}, _ -> {}, _ -> {});
     var synced = new SplitBrainWatch(this::snapshot, _ -> {}, ofA, _ -> {}, _ -> {});
     pair.b.become(VrrpState.MASTER);

@@ -1,8 +1,8 @@
 package dev.sluice.plane.xdp.transfer;
 
-import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.lvs.connection.SyncedConnection.Destination;
 import dev.sluice.lvs.connection.SyncedConnection.LocalPort;
@@ -122,7 +122,12 @@ final class LocalPortFinder {
    *     connected, or null if they are unknown
    */
   @Nullable LocalPort find(
-      long key, boolean halfOpen, long way, ConnectionState state, Server server, @Nullable Destination destination) {
+      long key,
+      boolean halfOpen,
+      long way,
+      ConnectionState state,
+      Server server,
+      @Nullable Destination destination) {
     LocalPortTable.Allocation allocated = table.allocation(halfOpen, way);
     if (allocated == null || allocated.port() == 0) {
       return null;
@@ -134,7 +139,10 @@ final class LocalPortFinder {
             key, allocated, server.real().address(), protocol, server.real().port(), virtualPort);
     if (found == null && hasManyPorts(server.service())) {
       found = table.find(key, allocated, server.real().address(), protocol, recentServerPorts);
-      found = fits(found, state) ? found : search(key, halfOpen, way, state, allocated, server, protocol);
+      found =
+          fits(found, state)
+              ? found
+              : search(key, halfOpen, way, state, allocated, server, protocol);
     }
     return found == null
         ? null

@@ -472,7 +472,8 @@ public final class XdpConnectionStore implements ConnectionStore {
                 entry.state(),
                 (int) (millis / 10),
                 server.method() == ForwardingMethod.FULLNAT
-                    ? portFinder.find(halfOpenKey(entry), true, entry.way(), entry.state(), server, null)
+                    ? portFinder.find(
+                        halfOpenKey(entry), true, entry.way(), entry.state(), server, null)
                     : null,
                 stamp);
         if (isUnchanged(entry)) {
