@@ -98,8 +98,7 @@ final class NeighborWatch {
   /** Returns who answers in the networks that the adverts do not test. */
   List<Result> published() {
     return answering.values().stream()
-        .filter(r ->
-            scope.networkOf(r.probe().subject().address()) instanceof Network n && n.untested())
+        .filter(r -> scope.isUntested(r.probe().subject().address()))
         .limit(PathProbe.MAX_PROBES)
         .toList();
   }

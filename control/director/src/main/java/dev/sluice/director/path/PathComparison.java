@@ -143,8 +143,8 @@ public final class PathComparison {
   private void answerPeers() {
     Map<Long, PathProber.Run> next = new LinkedHashMap<>();
     for (Peer peer : peers.all()) {
-      if (reportOf(peer).request() instanceof Round request
-          && request.director().equals(scope.name())) {
+      Round request = reportOf(peer).request();
+      if (request != null && request.director().equals(scope.name())) {
         PathProber.Run run = answers.get(request.id());
         next.put(request.id(), run == null ? prober.answer(request.id(), request.results()) : run);
       }
@@ -203,7 +203,7 @@ public final class PathComparison {
                     || (t.stage == Stage.FAULT && t.askedNanos <= now - ClockReading.SECOND))
             .sorted(
                 Comparator.<ProbeTrial, Boolean>comparing(t -> !t.hasEvidence())
-                    .thenComparing(t -> t.askedNanos))
+                    .thenComparingLong(t -> t.askedNanos))
             .limit(PathProbe.MAX_PROBES)
             .toList();
     if (due.isEmpty()) {
@@ -301,11 +301,13 @@ public final class PathComparison {
     return serverlessSince.keySet().stream()
             .filter(service -> suspects.isServerless(service) && suspects.isServedHere(service))
             .map(service -> new PathProbe(Kind.CHECKS, service))
-            .anyMatch(probe ->
-                !suspects.vipsOf(probe).isEmpty()
-                    && !(trials.get(probe) instanceof ProbeTrial trial
-                        && trial.stage == Stage.RESTING))
+            .anyMatch(probe -> !suspects.vipsOf(probe).isEmpty() && !isResting(probe))
         && !witnesses().isEmpty();
+  }
+
+  private boolean isResting(PathProbe probe) {
+    ProbeTrial trial = trials.get(probe);
+    return trial != null && trial.stage == Stage.RESTING;
   }
 
   /** Returns the report for the peers, or null without a {@code cluster} block. */
@@ -316,7 +318,8 @@ public final class PathComparison {
     }
     List<Round> finished = new ArrayList<>();
     answers.forEach((id, run) -> {
-      if (run.results() instanceof List<Result> results) {
+      List<Result> results = run.results();
+      if (results != null) {
         finished.add(new Round(id, name, results));
       }
     });

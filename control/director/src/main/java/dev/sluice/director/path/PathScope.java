@@ -108,6 +108,11 @@ final class PathScope {
     return networkByVip.get(vip);
   }
 
+  boolean isUntested(InetAddress vip) {
+    Network network = networkOf(vip);
+    return network != null && network.untested;
+  }
+
   @Nullable String deviceOf(InetAddress vip) {
     Network network = networkOf(vip);
     return network == null ? null : network.device;

@@ -35,6 +35,12 @@ final class PathFrames {
    */
   static final int LIST = 93;
 
+  /** A value's place in these lists is its code. */
+  private static final List<Kind> KINDS = List.of(Kind.NEIGHBORS, Kind.CHECKS, Kind.FORWARDING);
+
+  private static final List<Outcome> OUTCOMES =
+      List.of(Outcome.UNKNOWN, Outcome.PASSED, Outcome.FAILED);
+
   private static final int NEIGHBORS = 0;
   private static final int REQUEST = 1;
   private static final int ANSWER = 2;
@@ -65,8 +71,8 @@ final class PathFrames {
       ByteBuffer frame =
           out.beginFrame(
                   RESULT, HEADER_BYTES + addresses.stream().mapToInt(a -> 1 + a.length).sum())
-              .put((byte) result.probe().kind().ordinal())
-              .put((byte) result.outcome().ordinal())
+              .put((byte) KINDS.indexOf(result.probe().kind()))
+              .put((byte) OUTCOMES.indexOf(result.outcome()))
               .put((byte) subject.protocol().number())
               .putShort((short) subject.port())
               .putInt((int) subject.mark());
@@ -111,15 +117,14 @@ final class PathFrames {
       }
       addresses.add(address);
     }
-    if (kind < Kind.values().length
-        && outcome < Outcome.values().length
+    if (kind < KINDS.size()
+        && outcome < OUTCOMES.size()
         && protocol != null
         && !addresses.isEmpty()
         && pending.size() < PathProbe.MAX_PROBES) {
       var subject = new VirtualServer.Key(addresses.removeFirst(), port, protocol, mark);
       pending.add(
-          new Result(
-              new PathProbe(Kind.values()[kind], subject), Outcome.values()[outcome], addresses));
+          new Result(new PathProbe(KINDS.get(kind), subject), OUTCOMES.get(outcome), addresses));
     }
   }
 

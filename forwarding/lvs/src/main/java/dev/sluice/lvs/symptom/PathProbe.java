@@ -17,7 +17,7 @@ public record PathProbe(Kind kind, VirtualServer.Key subject) {
   /** The number of neighbors or servers that one probe asks. */
   public static final int MAX_TARGETS = 3;
 
-  /** The order of the constants is part of the sync protocol. */
+  /** What a probe tests. */
   public enum Kind {
     /** ARP or neighbor discovery for the gateway of a VIP's network, or else for other hosts. */
     NEIGHBORS,
@@ -30,7 +30,7 @@ public record PathProbe(Kind kind, VirtualServer.Key subject) {
     FORWARDING
   }
 
-  /** The order of the constants is part of the sync protocol. */
+  /** How a probe has ended. */
   public enum Outcome {
     /** The probe has not run, or not on time. */
     UNKNOWN,

@@ -5,6 +5,7 @@ import static dev.sluice.plane.xdp.EventQueue.SECOND;
 
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.port.SyncScope;
+import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.ConnectionStore.InsertResult;
 import dev.sluice.lvs.connection.PlaneSyncSettings;
@@ -182,7 +183,9 @@ final class HistoryDaemon implements SyncLinkEnvironment {
     for (SyncedConnection c : connections) {
       time.note(() -> director + " gets the copy " + describe(c));
       history.onCopy(c);
-      if (rejects && !c.state().isTemplate() && director.entryFor(c).isEmpty()) {
+      // No table lists an entry 10 s after its reset.
+      boolean expired = c.state() == ConnectionState.CLOSE && c.idle() >= 1_000;
+      if (rejects && !expired && !c.state().isTemplate() && director.entryFor(c).isEmpty()) {
         history.judge.onRejectedCopy(
             director, History.endOf(c), result.inserted() < connections.size());
       } else if (isRejectedHandshake(c)) {

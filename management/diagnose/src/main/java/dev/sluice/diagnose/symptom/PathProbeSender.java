@@ -48,7 +48,8 @@ public final class PathProbeSender {
         Executors.newThreadPerTaskExecutor(
             Thread.ofPlatform().name("sluice-paths").daemon().factory())) {
       for (Task task : run.tasks()) {
-        if (task.probe().kind() == Kind.NEIGHBORS && task.device() instanceof String device) {
+        String device = task.device();
+        if (task.probe().kind() == Kind.NEIGHBORS && device != null) {
           threads.execute(
               () -> tryProbe(() -> add.accept(askNeighbors(task, device, run.asks(), vips))));
         }

@@ -12,8 +12,8 @@ import java.util.function.Predicate;
  * @param inject its steps, each of which knows its repair
  */
 record Fault(String name, String title, Predicate<FaultSetup> fits, Consumer<Injections> inject) {
-  private static final Predicate<FaultSetup> ALL = setup -> !setup.hasOldPeer();
-  private static final Predicate<FaultSetup> SITES = setup -> setup == FaultSetup.SITES;
+  private static final Predicate<FaultSetup> ALL = Predicate.not(FaultSetup::hasOldPeer);
+  private static final Predicate<FaultSetup> SITES = Predicate.isEqual(FaultSetup.SITES);
 
   /** The only row that does not begin with steady traffic. */
   static final Fault NO_TRAFFIC = new Fault("no-traffic", "no traffic", ALL, _ -> {});
