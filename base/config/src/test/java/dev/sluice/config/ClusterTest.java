@@ -85,7 +85,10 @@ final class ClusterTest {
     assertThat(secondPath("", other.formatted("interface eth2", "10.0.0.1"))).isEqualTo("eth0");
     assertThat(secondPath("", other.formatted("interface eth2", "10.0.0.1") + group)).isNull();
     assertThat(secondPath("", other.formatted("", "10.0.0.1 dev eth2") + group)).isEqualTo("eth0");
-    assertThat(expansion(FILE.replace("10/24", "10/24 dev eth0"), "192.0.2.12"))
+    // Only a cluster has a second path, so the expansion can just mention it.
+    assertThat(
+            ConfigFile.ofText("x", FILE.replace("10/24", "10/24 dev eth0"))
+                .expand(machine("192.0.2.12")))
         .contains("interface eth1", "second path on eth0");
   }
 

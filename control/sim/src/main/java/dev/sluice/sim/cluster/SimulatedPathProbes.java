@@ -44,12 +44,12 @@ final class SimulatedPathProbes {
               List.of(GATEWAY));
       case CHECKS -> Result.unknown(task.probe(), List.of());
       case FORWARDING -> {
-        boolean heard = recent.stream().anyMatch(other -> hears(run, other, task));
+        boolean received = recent.stream().anyMatch(other -> receives(run, other, task));
         yield task.servers().isEmpty()
             ? Result.unknown(task.probe(), List.of())
             : new Result(
                 task.probe(),
-                task.addresses().isEmpty() ? Outcome.UNKNOWN : outcome(heard),
+                task.addresses().isEmpty() ? Outcome.UNKNOWN : outcome(received),
                 run.host.spec().addresses().stream().limit(1).toList());
       }
     };
@@ -60,7 +60,7 @@ final class SimulatedPathProbes {
   }
 
   /** Returns whether a server answers the other director's SYN while this one listens. */
-  private boolean hears(Run run, Run other, ProbePaths.Task task) {
+  private boolean receives(Run run, Run other, ProbePaths.Task task) {
     return other.probes.id() == run.probes.id()
         && other.probes.asks() != run.probes.asks()
         && Math.abs(other.beganAt - run.beganAt) < DURATION_NANOS

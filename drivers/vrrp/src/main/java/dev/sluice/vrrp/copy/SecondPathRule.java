@@ -11,14 +11,14 @@ import dev.sluice.vrrp.machine.VrrpTimers;
  * <p>A director cannot tell from its own link whether a cable between two directors is dead, or
  * only its own port of a switch. In the first case it must serve. In the second case the peer must
  * serve, because the servers may be behind that switch. So a director without the link serves only
- * until a <em>rival</em> shows up on the second path: a master that has its link, or that cannot be
- * asked about it.
+ * until another master shows up on the second path: one that has its link, or that cannot be asked
+ * about it.
  *
  * <p>The driver keeps one rule per instance, and uses it only on the VRRP thread.
  */
 public final class SecondPathRule {
-  /** After this many advert intervals without a sign, a rival counts as gone. */
-  private static final int RIVAL_INTERVALS = 3;
+  /** After this many advert intervals without a sign, another master counts as gone. */
+  private static final int OTHER_MASTER_INTERVALS = 3;
 
   /** What follows from the state of the interface of the adverts. */
   public enum Verdict {
@@ -26,14 +26,16 @@ public final class SecondPathRule {
     LINKED,
     /** The interface has failed, and the election continues on the second path. */
     CONTINUES,
-    /** The interface has failed, and a rival has the VIPs. The instance is in FAULT. */
+    /** The interface has failed, and another master has the VIPs. The instance is in FAULT. */
     YIELDS,
-    /** The interface has failed, and a rival might go unnoticed. The instance is in FAULT. */
+    /**
+     * The interface has failed, and another master might go unnoticed. The instance is in FAULT.
+     */
     UNPROVEN
   }
 
   private boolean linkLost;
-  private long rivalUntilNanos = VrrpTimers.NONE;
+  private long otherMasterUntilNanos = VrrpTimers.NONE;
   private long probeAtNanos = VrrpTimers.NONE;
 
   /** Creates the rule for an instance whose interface works. */
@@ -43,7 +45,7 @@ public final class SecondPathRule {
   public void setLinkLost(boolean lost, long intervalNanos, long nowNanos) {
     if (lost != linkLost) {
       linkLost = lost;
-      rivalUntilNanos = VrrpTimers.NONE;
+      otherMasterUntilNanos = VrrpTimers.NONE;
       // A master that goes into FAULT for the same cable needs a moment to remove its VIPs. The
       // first probe still comes long before a backup's timer expires.
       probeAtNanos = lost ? nowNanos + intervalNanos / 2 : VrrpTimers.NONE;
@@ -70,24 +72,26 @@ public final class SecondPathRule {
   public boolean onCopy(
       Fitness sender, boolean ineligible, int priority, long intervalNanos, long nowNanos) {
     if (sender == Fitness.LINK_LOST || priority == 0) {
-      rivalUntilNanos = VrrpTimers.NONE;
+      otherMasterUntilNanos = VrrpTimers.NONE;
     } else {
-      onRival(intervalNanos, nowNanos);
+      onOtherMaster(intervalNanos, nowNanos);
     }
     return !sender.isWorseThan(fitness(ineligible));
   }
 
-  /** Records a sign of a rival, such as an ARP answer for the VIP from an unknown machine. */
-  public void onRival(long intervalNanos, long nowNanos) {
+  /**
+   * Records a sign of another master, such as an ARP answer for the VIP from an unknown machine.
+   */
+  public void onOtherMaster(long intervalNanos, long nowNanos) {
     if (linkLost) {
-      rivalUntilNanos = nowNanos + RIVAL_INTERVALS * intervalNanos;
+      otherMasterUntilNanos = nowNanos + OTHER_MASTER_INTERVALS * intervalNanos;
     }
   }
 
   /** Handles the passage of time, and returns whether an ARP probe for the VIP is due. */
   public boolean tick(long intervalNanos, long nowNanos) {
-    if (rivalUntilNanos <= nowNanos) {
-      rivalUntilNanos = VrrpTimers.NONE;
+    if (otherMasterUntilNanos <= nowNanos) {
+      otherMasterUntilNanos = VrrpTimers.NONE;
     }
     if (nowNanos < probeAtNanos) {
       return false;
@@ -98,7 +102,7 @@ public final class SecondPathRule {
 
   /** Returns when {@link #tick} must be called, or {@code VrrpTimers.NONE}. */
   public long deadlineNanos() {
-    return Math.min(probeAtNanos, rivalUntilNanos);
+    return Math.min(probeAtNanos, otherMasterUntilNanos);
   }
 
   /**
@@ -110,7 +114,7 @@ public final class SecondPathRule {
     if (!linkLost) {
       return Verdict.LINKED;
     }
-    if (rivalUntilNanos != VrrpTimers.NONE) {
+    if (otherMasterUntilNanos != VrrpTimers.NONE) {
       return Verdict.YIELDS;
     }
     return proven ? Verdict.CONTINUES : Verdict.UNPROVEN;

@@ -236,7 +236,8 @@ final class SecondPathTransport {
 
   private Verdict verdict(RunningInstance instance) {
     InstancePath state = instance.secondPath;
-    // Without a socket no rival is noticed. V-95 covers the time before the key has been read.
+    // Without a socket no other master is noticed. V-95 covers the time before the key has been
+    // read.
     return state.rule.verdict(
         state.peers.stream()
             .allMatch(peer ->
@@ -296,7 +297,7 @@ final class SecondPathTransport {
     engine.lifecycle.checkForStall();
     long now = System.nanoTime();
     for (Peer peer : List.copyOf(peers.values())) {
-      // After a stall of this thread, queued signs of a rival must come before its expiry.
+      // After a stall of this thread, queued signs of another master must come before its expiry.
       drain(peer, AdvertCopyTransport.MAX_DATAGRAMS_PER_ITERATION);
       Channel channel = peer.channel;
       AdvertCopyMessage request = channel == null ? null : channel.guard.pollRequest(now);
@@ -427,7 +428,7 @@ final class SecondPathTransport {
       if (sender.equals(state.vip)
           && !state.peers.stream().allMatch(Peer::isAnswering)
           && state.peers.stream().noneMatch(p -> p.isAnswering() && from.equals(p.mac))) {
-        state.rule.onRival(intervalNanos(instance), System.nanoTime());
+        state.rule.onOtherMaster(intervalNanos(instance), System.nanoTime());
         applyVerdict(instance);
       }
     }

@@ -24,16 +24,16 @@ class SecondPathRuleTest {
   }
 
   @Test
-  void aMasterThatDiedTogetherWithTheLinkIsNoRival() {
+  void aMasterThatDiedTogetherWithTheLinkDoesNotCount() {
     assertThat(rule.onCopy(Fitness.FIT, false, 150, INTERVAL, 0)).isTrue();
     rule.setLinkLost(true, INTERVAL, 1);
     assertThat(rule.verdict(true)).isEqualTo(Verdict.CONTINUES);
   }
 
   @Test
-  void aRivalCountsUntilItHasBeenSilentForThreeIntervals() {
+  void anotherMasterCountsUntilItHasBeenSilentForThreeIntervals() {
     rule.setLinkLost(true, INTERVAL, 0);
-    rule.onRival(INTERVAL, 10);
+    rule.onOtherMaster(INTERVAL, 10);
     rule.setLinkLost(true, INTERVAL, 20);
     assertThat(rule.tick(INTERVAL, 309)).isTrue();
     assertThat(rule.verdict(true)).isEqualTo(Verdict.YIELDS);
@@ -44,7 +44,7 @@ class SecondPathRuleTest {
 
   @ParameterizedTest
   @CsvSource({"LINK_LOST, 150", "FIT, 0"})
-  void aRivalThatLosesItsLinkOrResignsEndsTheFaultAtOnce(Fitness fitness, int priority) {
+  void anotherMasterThatLosesItsLinkOrResignsEndsTheFaultAtOnce(Fitness fitness, int priority) {
     rule.setLinkLost(true, INTERVAL, 0);
     assertThat(rule.onCopy(Fitness.INELIGIBLE, false, 150, INTERVAL, 10)).isTrue();
     assertThat(rule.verdict(true)).isEqualTo(Verdict.YIELDS);
@@ -72,7 +72,7 @@ class SecondPathRuleTest {
     assertThat(rule.tick(INTERVAL, 1049)).isFalse();
     assertThat(rule.tick(INTERVAL, 1050)).isTrue();
     assertThat(rule.deadlineNanos()).isEqualTo(1150);
-    rule.onRival(INTERVAL, 1060);
+    rule.onOtherMaster(INTERVAL, 1060);
     rule.setLinkLost(false, INTERVAL, 1070);
     assertThat(rule.verdict(true)).isEqualTo(Verdict.LINKED);
     assertThat(rule.deadlineNanos()).isEqualTo(VrrpTimers.NONE);

@@ -119,6 +119,9 @@ class SecondPathNetnsTest {
     links("up", 1, 2);
     await(first, Verdict.LINKED);
     await(second, Verdict.LINKED);
+    // The kernel first delivers the adverts that have waited for ARP.
+    TestNet.await("direct adverts", () -> path(second).onlyFrom().isEmpty(), second::instance);
+    awaitMore(first, VrrpCounter.ADVERT_SENT, 1);
     long sent = first.counter(VrrpCounter.ADVERT_SENT);
     long received = second.counter(VrrpCounter.ADVERT_RECEIVED);
     awaitMore(first, VrrpCounter.ADVERT_SENT, 5);

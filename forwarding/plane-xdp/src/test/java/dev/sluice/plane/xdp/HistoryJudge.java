@@ -186,7 +186,7 @@ final class HistoryJudge {
 
   /** Returns the predecessors whose entry the director that serves may still have as open. */
   private Stream<ModelConnection> stalePredecessors(ModelConnection c) {
-    return predecessors(c).takeWhile(o -> o.failure != null || hasEndedUnseen(o));
+    return predecessors(c).takeWhile(o -> o.isBroken() || hasEndedUnseen(o));
   }
 
   private boolean hasEndedUnseen(ModelConnection c) {
@@ -212,7 +212,7 @@ final class HistoryJudge {
         && lacksCopy(c, cutOff)
         && (events.missesRecord(c, cutOff.plane(), needed)
             || stalePredecessors(c)
-                .anyMatch(o -> o.failure != null && o.openers.containsKey(cutOff.plane())));
+                .anyMatch(o -> o.isBroken() && o.openers.containsKey(cutOff.plane())));
   }
 
   private boolean spansMove(ModelConnection c) {

@@ -91,6 +91,11 @@ final class ModelConnection {
     return new HistoryPast.ClientEnd(client, port);
   }
 
+  /** A reset after the last answer fails no request, but no director has seen a proper end. */
+  boolean isBroken() {
+    return failure != null || socket.state() == State.RESET;
+  }
+
   boolean hasEnded() {
     return endedAt != Long.MAX_VALUE;
   }

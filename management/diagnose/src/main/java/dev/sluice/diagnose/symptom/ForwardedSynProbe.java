@@ -66,7 +66,7 @@ final class ForwardedSynProbe {
 
   /** Returns for each probe of this IP version whether the other director's SYNs were answered. */
   static List<Result> probe(ProbePaths run, boolean ipv6, Set<InetAddress> vips) {
-    var heard = new BitSet();
+    var received = new BitSet();
     boolean punctual = true;
     int header = ipv6 ? IPV6_BYTES : 0;
     int theirs = sequence(run.id(), !run.asks(), 0);
@@ -87,7 +87,7 @@ final class ForwardedSynProbe {
           int tcp = ipv6 ? IPV6_BYTES : (buffer.get(JAVA_BYTE, 0) & 15) * 4;
           int index = buffer.asByteBuffer().getInt(tcp + ACKNOWLEDGMENT) - 1 - theirs;
           if (index >= 0 && index < PathProbe.MAX_PROBES) {
-            heard.set(index);
+            received.set(index);
           }
         }
         for (Plan plan : plans) {
@@ -99,7 +99,7 @@ final class ForwardedSynProbe {
     }
     List<Result> results = new ArrayList<>();
     for (Plan plan : plans) {
-      Outcome outcome = heard.get(plan.index) ? Outcome.PASSED : Outcome.FAILED;
+      Outcome outcome = received.get(plan.index) ? Outcome.PASSED : Outcome.FAILED;
       boolean counts = punctual && !plan.task.addresses().isEmpty();
       results.add(
           new Result(plan.task.probe(), counts ? outcome : Outcome.UNKNOWN, List.of(plan.own)));

@@ -27,9 +27,9 @@ record FaultFigures(List<Run> runs, Duration limit) {
    * What happened during a fault, or from its repair until the lab was as before.
    *
    * @param failed how many of the requests that began in this phase failed
-   * @param longestNanos the longest of them that was answered
+   * @param maxLatencyNanos the longest of them that was answered
    */
-  record Phase(int requests, int failed, long longestNanos, long pauseNanos, int moves) {}
+  record Phase(int requests, int failed, long maxLatencyNanos, long pauseNanos, int moves) {}
 
   /**
    * One fault with its repair.
@@ -47,7 +47,7 @@ record FaultFigures(List<Run> runs, Duration limit) {
         failed(),
         sum(run -> run.fault().requests()),
         outage(),
-        max(run -> Math.max(run.fault().longestNanos(), run.repair().longestNanos())) / 1e9,
+        max(run -> Math.max(run.fault().maxLatencyNanos(), run.repair().maxLatencyNanos())) / 1e9,
         sum(run -> run.fault().moves()),
         runs.stream().map(Run::holders).distinct().collect(Collectors.joining("; ")),
         sum(run -> run.repair().failed()),

@@ -189,14 +189,14 @@ final class Injections {
     String allowed = shell("taskset -cp %d".formatted(pid)).replaceFirst("(?s).*: ", "").strip();
     String cpu = allowed.replaceFirst("\\D.*", "");
     String confine = "taskset -acp %2$s %1$d && echo %3$d >/proc/%1$d/autogroup";
-    LabProcess rival =
+    LabProcess busyLoop =
         director
             .daemon()
             .host()
             .start("busy", List.of("taskset", "-c", cpu, "sh", "-c", "while :; do :; done"));
     String _ = shell(confine.formatted(pid, cpu, 19));
     repairs.push(() -> {
-      rival.kill();
+      busyLoop.kill();
       String _ = shell(confine.formatted(pid, allowed, 0));
     });
   }

@@ -66,13 +66,6 @@ public final class XdpConnectionStore implements ConnectionStore {
   private static final int MAX_PAGE_WAYS = 1 << 16;
 
   /**
-   * The age up to which a half-open connection counts as a handshake in progress. A client repeats
-   * its SYN after one second, and again after two and four more. The sync link may take that long
-   * to return after a split brain.
-   */
-  private static final Duration MAX_HANDSHAKE_AGE = Duration.ofSeconds(8);
-
-  /**
    * Marks a page cursor as a position in the change log; other cursors are slots of the table. The
    * lower half of such a cursor is the log position modulo 2^32, and the upper half is the number
    * of changes that the round has left.
@@ -81,7 +74,6 @@ public final class XdpConnectionStore implements ConnectionStore {
 
   private final PlaneMaps maps;
   private final ConnectionTable table;
-  private final ConnectionTable halfOpenTable;
   private final MapReportReader tableReader;
   private final IntSupplier clock;
   private final Supplier<int[]> timeouts;
@@ -99,6 +91,7 @@ public final class XdpConnectionStore implements ConnectionStore {
 
   private final LocalPortFinder portFinder;
   private final ServerDescriptions servers;
+  private final HandshakeReader handshakes;
 
   /**
    * A random ID of these tables. When it changes, the peers know that scan numbers start from 1
@@ -176,7 +169,6 @@ public final class XdpConnectionStore implements ConnectionStore {
             clock);
     this.maps = maps;
     this.table = table;
-    this.halfOpenTable = halfOpenTable;
     this.tableReader = tableReader;
     this.clock = clock;
     this.timeouts = timeouts;
@@ -186,6 +178,9 @@ public final class XdpConnectionStore implements ConnectionStore {
     destinations = new ClientVipMap(maps.map(Layout.ASKERS_MAP));
     portFinder = new LocalPortFinder(maps, clock, jiffiesPerSecond);
     servers = new ServerDescriptions(maps, tableReader);
+    handshakes =
+        new HandshakeReader(
+            maps, halfOpenTable, tableReader, servers, portFinder, clock, jiffiesPerSecond);
   }
 
   private static long randomId() {
@@ -435,68 +430,9 @@ public final class XdpConnectionStore implements ConnectionStore {
     return removals.removedAfter(afterScan);
   }
 
-  /**
-   * Returns the recent handshakes. The half-open table also holds older ones, which are left out
-   * because they are unlikely to complete.
-   */
   @Override
-  public List<SyncedConnection> halfOpen() {
-    return collectHandshakes(Duration.ZERO, MAX_HANDSHAKE_AGE, MAX_PAGE_CONNECTIONS);
-  }
-
-  private synchronized List<SyncedConnection> collectHandshakes(
-      Duration minAge, Duration maxAge, int maxCount) {
-    if (closed) {
-      return List.of();
-    }
-    List<SyncedConnection> found = new ArrayList<>();
-    MapReportReader.KeyLookup names = tableReader.keyLookup();
-    int now = clock.getAsInt();
-    halfOpenTable.walk(entry -> {
-      long millis = Math.max(0, now - entry.lastSeen()) * 1000L / jiffiesPerSecond;
-      Server server =
-          millis < minAge.toMillis() || millis > maxAge.toMillis() || entry.state().isRefused()
-              ? null
-              : servers.describe(names, entry.service(), entry.real());
-      // During a SYN flood, the programs do not store the addresses of IPv6 clients.
-      if (server != null && !entry.client().isAnyLocalAddress()) {
-        long stamp = maps.stamps.of(entry.way(), true);
-        byte[] client = entry.client().getAddress();
-        // The idle time is sent in hundredths of a second.
-        var handshake =
-            new SyncedConnection(
-                server,
-                AddressBytes.high(client),
-                AddressBytes.low(client),
-                entry.clientPort(),
-                entry.state(),
-                (int) (millis / 10),
-                server.method() == ForwardingMethod.FULLNAT
-                    ? portFinder.find(
-                        halfOpenKey(entry), true, entry.way(), entry.state(), server, null)
-                    : null,
-                stamp);
-        if (isUnchanged(entry)) {
-          found.add(handshake);
-        }
-      }
-      return found.size() < maxCount;
-    });
-    return found;
-  }
-
-  /** Returns whether a half-open entry is still in its slot, so that the stamp there is its own. */
-  private boolean isUnchanged(ConnectionTable.Entry entry) {
-    long offset = entry.way() * Layout.Conn.SIZE;
-    int meta = SharedMemory.getInt(maps.halfOpenConnections, offset + Layout.Conn.META);
-    return (meta & Layout.REAL_MASK) == entry.real()
-        && Short.reverseBytes((short) (halfOpenKey(entry) >>> Integer.SIZE))
-            == (short) entry.clientPort();
-  }
-
-  private long halfOpenKey(ConnectionTable.Entry entry) {
-    return SharedMemory.getLong(
-        maps.halfOpenConnections, entry.way() * Layout.Conn.SIZE + Layout.Conn.KEY);
+  public synchronized List<SyncedConnection> halfOpen() {
+    return closed ? List.of() : handshakes.recent(MAX_PAGE_CONNECTIONS);
   }
 
   /**
@@ -661,20 +597,12 @@ public final class XdpConnectionStore implements ConnectionStore {
     recordImporter.setSuspended(on || closed);
   }
 
-  /**
-   * Keeps the half-open TCP connections of a lost peer for as long as established ones. Each is
-   * inserted in the state CLOSE, with a timestamp in the future. The client's next segment reopens
-   * such an entry.
-   */
   @Override
   public void keepOrphans(Duration minAge, Duration maxAge) {
-    int timeoutCentis =
-        (int) (timeouts.get()[ConnectionState.ESTABLISHED.number()] * 100L / jiffiesPerSecond);
-    List<SyncedConnection> orphans = new ArrayList<>();
-    for (SyncedConnection c : collectHandshakes(minAge, maxAge, Integer.MAX_VALUE)) {
-      if (c.state() == ConnectionState.SYN_RECV || c.state() == ConnectionState.SYNACK) {
-        orphans.add(c.withState(ConnectionState.CLOSE, c.idle() - timeoutCentis));
-      }
+    int timeout = timeouts.get()[ConnectionState.ESTABLISHED.number()];
+    List<SyncedConnection> orphans;
+    synchronized (this) {
+      orphans = closed ? List.of() : handshakes.takeOrphans(minAge, maxAge, timeout);
     }
     InsertResult _ = insert(orphans);
   }
