@@ -1,5 +1,7 @@
 package dev.sluice.director.handover;
 
+import java.util.Set;
+import java.net.InetAddress;
 import static dev.sluice.director.testing.Blocks.ONE;
 import static dev.sluice.director.testing.Blocks.TWO;
 import static dev.sluice.director.testing.Blocks.WEB;
@@ -53,6 +55,26 @@ class ServiceComparisonTest {
 
   private static Server scheduled(Server server, boolean presumed) {
     return new Server(server.key(), true, false, presumed, true, true);
+  }
+
+  private static DirectorServingState withoutServices(String name, InetAddress... unforwarded) {
+    var election =
+        new DirectorServingState.Election(
+            List.of(), Set.of(), List.of(unforwarded), null, null, null, "");
+    return new DirectorServingState(
+        DirectorServingState.Location.REMOTE, name, null, Map.of(), false, null, election, null);
+  }
+
+  @Test
+  void aVipWithoutServicesIsNotDrainedToADirectorThatAloneHasLostItsNetwork() {
+    DirectorServingState broken = withoutServices("lb2", WEB.address());
+    var move = DirectorComparison.of(withoutServices("lb1"), broken, Blocks.noNames());
+    assertThat(VipMovePolicy.DRAIN.blockers(move).stops())
+        .singleElement()
+        .satisfies(stop -> assertThat(stop.text()).startsWith("lb2 cannot forward 192.0.2."));
+    var shared =
+        DirectorComparison.of(withoutServices("lb1", WEB.address()), broken, Blocks.noNames());
+    assertThat(VipMovePolicy.DRAIN.blockers(shared).stops()).isEmpty();
   }
 
   @Test

@@ -56,7 +56,7 @@ public final class FaultsBench {
   /** The cells of the last table, by the title of their row. */
   private final Map<String, Map<Balancer, String>> comparison = new LinkedHashMap<>();
 
-  private FaultsBench(BenchRun run) {
+  FaultsBench(BenchRun run) {
     this.run = run;
     limit = Duration.ofSeconds(run.faults().limitSeconds());
     // A table's name stands for all its rows.
@@ -93,7 +93,8 @@ public final class FaultsBench {
     }
   }
 
-  private List<String> measure() {
+  /** Prints the tables, and returns the targets that this build has missed. */
+  List<String> measure() {
     run.text(
         "%d new connections a second, from clients that wait for %d s. A fault lasts up to %d s."
             + " Counts are sums over %d run(s). The daemons' logs are in %s.",
