@@ -222,6 +222,21 @@ __noinline int synproxy_prepare_record(struct local_port *lport)
 }
 
 /*
+ * Gives a connection a new stamp when its server accepts. In a move, the other director may have got the same cookie
+ * later, and its entry, which waits in vain, must not win.
+ */
+__noinline int synproxy_renew_stamp(struct local_port *lport)
+{
+	struct conn_ref ref = {};
+	struct flow flow = {};
+
+	if (!lport)
+		return 0;
+	lport_get_flow(&flow, lport, READ_ONCE(lport->key));
+	return conn_find_ref(&flow, &ref) ? conn_renew_stamp(ref.conn, 0) : 0;
+}
+
+/*
  * Records for the daemon whether the server has declined TCP timestamps, to which the SYN proxy has already agreed with
  * the client (RFC 7323, 3.2).
  */
@@ -278,6 +293,8 @@ static __always_inline int tc_synproxy_handle_synack(struct __sk_buff *skb, __u3
 		synproxy_set_open(lport, proxy, adj);
 		stats_count_handshake(real_service_idx(lport->real_idx));
 		lport_on_synproxy_accepted(lport);
+		if (stamps_are_kept())
+			synproxy_renew_stamp(lport);
 	}
 	delivery_confirm_first_seq(lport, adj->ack_seq - lport->seq_delta + lport->header_len);
 	if (sync_records_enabled() && synproxy_prepare_record(lport))

@@ -155,7 +155,9 @@ __noinline int merge_decide(struct conn *conn, struct migrated_conn *copy, __u32
 	}
 	if (same && state_is_template(state))
 		return MERGE_JOIN;
-	if (follows && (state_is_template(state) || newer_by > (__s32)config.half_second))
+	/* An orphan's time is that of no packet. */
+	if (follows && !conn_is_orphan(copy->state, copy->last_seen, now) &&
+	    (state_is_template(state) || newer_by > (__s32)config.half_second))
 		return MERGE_REPLACE;
 	/* The handshake may be a late duplicate of the established connection's own. */
 	if (state_is_established(state) && state_progress(copy->state) < PROGRESS_OPEN &&

@@ -1,5 +1,19 @@
 package dev.sluice.plane.xdp;
 
+import dev.sluice.lvs.connection.ConnectionState;
+import dev.sluice.config.model.forwarding.Protocol;
+import java.util.HashSet;
+import java.util.Set;
+import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
+import java.util.Arrays;
+import dev.sluice.lvs.ServiceTable.Scheduling;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.ServiceTable.Real;
+import dev.sluice.lvs.ServiceTable.Features;
+import dev.sluice.lvs.ServiceTable;
+import dev.sluice.config.model.forwarding.Tunnel;
+import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
+import dev.sluice.config.model.forwarding.FullNat;
 import static dev.sluice.config.model.forwarding.ForwardingMethod.DR;
 import static dev.sluice.config.model.forwarding.ForwardingMethod.FULLNAT;
 import static dev.sluice.plane.xdp.Frame.ACK;
@@ -207,6 +221,35 @@ class MergeTest {
       var _ = r.share();
 
       assertThat(states(r.backup)).containsExactly("ESTABLISHED");
+    });
+  }
+
+  /** The port's previous connection has ended at the dead master, which has sent only its record. */
+  @Test
+  void anOrphanThatWasReadBeforeAReconnectLeavesTheNewOffsets() {
+    run((r, _) -> {
+      String network = family == Family.IPV4 ? "10.2.0." : "2001:db8:2::";
+      var way = new FullNat(List.of(Rig.ip(network + 254)), ClientAddress.PROXY_V1);
+      var key = new RealKey(Rig.ip(network + 11), 80);
+      var server = new Real(key, 1, ForwardingMethod.FULLNAT, 0, 0, Tunnel.ipip(), way, Exclusion.NONE);
+      Features features = Features.NONE.withSynProxy(SynProxy.ON).withRedispatch(true);
+      r.apply(new ServiceTable(List.of(new ServiceTable.Service(Rig.key(Protocol.TCP, family.vip, 80), Scheduling.of("rr"), Persistence.NONE, features, List.of(server)))));
+      long cookie = Segment.of(r.forward(r.master, r.request(1, SYN, 0))).sequence();
+      Segment call = Segment.of(r.forward(r.master, r.request(1, ACK, cookie + 1)));
+      byte[] _ = r.forward(r.master, call.answer(500, call.sequence() + 1, SYN | ACK));
+      var _ = r.share();
+      ConnectionStore store = r.backup.plane.connectionStore();
+      SyncedConnection handshake = store.halfOpen().getFirst();
+
+      r.setClocks(1004);
+      Segment syn = Segment.of(r.forward(r.backup, r.request(1, SYN, 0).next(70_000, 0, SYN)));
+      Segment synAck = syn.answer(9000, syn.sequence() + 1, SYN | ACK);
+      long offered = Segment.of(r.forward(r.backup, synAck)).sequence();
+      SyncedConnection orphan = handshake.withState(ConnectionState.CLOSE, -90_000);
+      var _ = store.insert(List.of(orphan), Set.of(handshake.server().service()));
+
+      Segment data = r.request(1, ACK, 0).next(70_001, offered + 1, ACK, (byte) 1);
+      assertThat(Segment.of(r.forward(r.backup, data)).acknowledges()).isEqualTo(9001);
     });
   }
 
