@@ -256,7 +256,7 @@ __noinline int migrate_merge(struct flow *flow, struct migrated_conn *copy, __u3
 	state = copy->state;
 	if (ref.conn && (action == MERGE_REPLACE || state != ST_SYN_RECV))
 		migrate_forget_handshake(flow);
-	if (action == MERGE_REPLACE || ref.table == TABLE_EMBRYONIC)
+	if (action == MERGE_REPLACE || ref.table == TABLE_EMBRYONIC || state_is_half_open(conn_state(meta)))
 		copy->state = early_close_apply(flow, copy->real_idx, state);
 	if (copy->state != state && copy->kind == MIGRATED_RECORDED)
 		copy->kind = MIGRATED_FROM_PEER;

@@ -1,7 +1,5 @@
 package dev.sluice.director.handover;
 
-import java.util.Set;
-import java.net.InetAddress;
 import static dev.sluice.director.testing.Blocks.ONE;
 import static dev.sluice.director.testing.Blocks.TWO;
 import static dev.sluice.director.testing.Blocks.WEB;
@@ -12,9 +10,11 @@ import dev.sluice.director.handover.SuccessorShortcoming.Kind;
 import dev.sluice.director.testing.Blocks;
 import dev.sluice.sync.DirectorHealthReport.Server;
 import dev.sluice.sync.DirectorHealthReport.Service;
+import java.net.InetAddress;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 

@@ -1,5 +1,7 @@
 package dev.sluice.sync.codec;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.symptom.PathProbe;
@@ -11,14 +13,12 @@ import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.PathReport;
 import dev.sluice.sync.PathReport.Round;
 import dev.sluice.sync.SiteDrainCommands;
-
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
-import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class PathFramesTest {
@@ -27,13 +27,32 @@ class PathFramesTest {
 
   private static SyncMessage summary(PathReport paths) {
     return new SyncMessage.Summary(
-        new DirectorSummary("a", false, false, DirectorSummary.SyncDaemon.UNKNOWN, List.of(), Set.of(), null, null,
-            SiteDrainCommands.NONE, null, null, null, null, null, null, ClientArrivalReport.NONE, List.of(), List.of(), paths));
+        new DirectorSummary(
+            "a",
+            false,
+            false,
+            DirectorSummary.SyncDaemon.UNKNOWN,
+            List.of(),
+            Set.of(),
+            null,
+            null,
+            SiteDrainCommands.NONE,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            ClientArrivalReport.NONE,
+            List.of(),
+            List.of(),
+            paths));
   }
 
   private static Result result(Kind kind, String vip, Outcome outcome, String address) {
     var service = new VirtualServer.Key(InetAddress.ofLiteral(vip), 80, Protocol.TCP);
-    return new Result(new PathProbe(kind, service), outcome, List.of(InetAddress.ofLiteral(address)));
+    return new Result(
+        new PathProbe(kind, service), outcome, List.of(InetAddress.ofLiteral(address)));
   }
 
   private static List<SyncMessage> read(byte[] bytes) throws IOException {

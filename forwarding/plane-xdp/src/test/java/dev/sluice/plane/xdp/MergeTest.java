@@ -1,19 +1,5 @@
 package dev.sluice.plane.xdp;
 
-import dev.sluice.lvs.connection.ConnectionState;
-import dev.sluice.config.model.forwarding.Protocol;
-import java.util.HashSet;
-import java.util.Set;
-import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
-import java.util.Arrays;
-import dev.sluice.lvs.ServiceTable.Scheduling;
-import dev.sluice.lvs.ServiceTable.RealKey;
-import dev.sluice.lvs.ServiceTable.Real;
-import dev.sluice.lvs.ServiceTable.Features;
-import dev.sluice.lvs.ServiceTable;
-import dev.sluice.config.model.forwarding.Tunnel;
-import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
-import dev.sluice.config.model.forwarding.FullNat;
 import static dev.sluice.config.model.forwarding.ForwardingMethod.DR;
 import static dev.sluice.config.model.forwarding.ForwardingMethod.FULLNAT;
 import static dev.sluice.plane.xdp.Frame.ACK;
@@ -24,11 +10,22 @@ import static dev.sluice.plane.xdp.TwoDirectors.states;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat;
+import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
+import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.forwarding.Tunnel;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.lvs.PlaneSpec;
+import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Exclusion;
+import dev.sluice.lvs.ServiceTable.Features;
 import dev.sluice.lvs.ServiceTable.Persistence;
+import dev.sluice.lvs.ServiceTable.Real;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.ServiceTable.Scheduling;
+import dev.sluice.lvs.connection.ConnectionState;
 import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.PlaneSyncSettings;
 import dev.sluice.lvs.connection.SyncedConnection;
@@ -45,6 +42,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
@@ -224,16 +222,27 @@ class MergeTest {
     });
   }
 
-  /** The port's previous connection has ended at the dead master, which has sent only its record. */
+  /**
+   * The port's previous connection has ended at the dead master, which has sent only its record.
+   */
   @Test
   void anOrphanThatWasReadBeforeAReconnectLeavesTheNewOffsets() {
     run((r, _) -> {
       String network = family == Family.IPV4 ? "10.2.0." : "2001:db8:2::";
       var way = new FullNat(List.of(Rig.ip(network + 254)), ClientAddress.PROXY_V1);
       var key = new RealKey(Rig.ip(network + 11), 80);
-      var server = new Real(key, 1, ForwardingMethod.FULLNAT, 0, 0, Tunnel.ipip(), way, Exclusion.NONE);
+      var server =
+          new Real(key, 1, ForwardingMethod.FULLNAT, 0, 0, Tunnel.ipip(), way, Exclusion.NONE);
       Features features = Features.NONE.withSynProxy(SynProxy.ON).withRedispatch(true);
-      r.apply(new ServiceTable(List.of(new ServiceTable.Service(Rig.key(Protocol.TCP, family.vip, 80), Scheduling.of("rr"), Persistence.NONE, features, List.of(server)))));
+      r.apply(
+          new ServiceTable(
+              List.of(
+                  new ServiceTable.Service(
+                      Rig.key(Protocol.TCP, family.vip, 80),
+                      Scheduling.of("rr"),
+                      Persistence.NONE,
+                      features,
+                      List.of(server)))));
       long cookie = Segment.of(r.forward(r.master, r.request(1, SYN, 0))).sequence();
       Segment call = Segment.of(r.forward(r.master, r.request(1, ACK, cookie + 1)));
       byte[] _ = r.forward(r.master, call.answer(500, call.sequence() + 1, SYN | ACK));

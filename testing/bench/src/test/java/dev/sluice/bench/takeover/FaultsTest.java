@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.sluice.bench.rig.BenchRun;
-import dev.sluice.bench.rig.EventRange;
 import dev.sluice.bench.rig.FaultOptions;
 import dev.sluice.lab.ExternalCommand;
 import java.nio.file.Files;
@@ -28,8 +27,16 @@ class FaultsTest {
     }
     assumeTrue(Files.exists(ROOT.resolve(".build/stamp")), "needs a build: ./dev build");
     var run =
-        new BenchRun(ROOT, ROOT.resolve("sluice"), false, System.out, PairwiseTest.SLICE,
-            List.of("dr", "sluice", "forwarded", "all-forwarded"), null, List.of(), new FaultOptions(1, 10, null));
+        new BenchRun(
+            ROOT,
+            ROOT.resolve("sluice"),
+            false,
+            System.out,
+            PairwiseTest.SLICE,
+            List.of("dr", "sluice", "forwarded", "all-forwarded"),
+            null,
+            List.of(),
+            new FaultOptions(1, 10, null));
     assertThat(new FaultsBench(run).measure()).as(".build/faults has the logs").isEmpty();
   }
 }

@@ -43,7 +43,8 @@ class PathScenariosTest {
   @Test
   void aDirectorThatHasLeftStillTakesOverFromADeadMaster() {
     assertThat(play(PAIR, FILTER, Fault.of(Kind.POWER_CUT, 1, 30, 70)))
-        .containsSubsequence("b: web is MASTER", "b loses power", "a: web is MASTER", "passes what a");
+        .containsSubsequence(
+            "b: web is MASTER", "b loses power", "a: web is MASTER", "passes what a");
   }
 
   @Test
@@ -54,7 +55,9 @@ class PathScenariosTest {
 
   @Test
   void forgedSynsWithoutClientsMoveNothing() {
-    assertThat(play(PAIR, Fault.of(Kind.CLIENTS_LEAVE, 0, 20, 50), Fault.of(Kind.SYN_FLOOD, 0, 21, 50)))
+    assertThat(
+            play(
+                PAIR, Fault.of(Kind.CLIENTS_LEAVE, 0, 20, 50), Fault.of(Kind.SYN_FLOOD, 0, 21, 50)))
         .doesNotContain("is MASTER", "unable to forward");
   }
 
