@@ -101,8 +101,8 @@ static __always_inline __u64 conn_reuse_order(struct conn *conn, __u32 meta_of_f
  * `used` and `locked` become all ones if true and 0 if false, by an arithmetic shift of a sign bit. That bit is set in
  * timeout - age if the entry has expired, in key | -key if the key is not 0, and in the key itself by KEY_LOCK.
  */
-static __always_inline __u64 conn_victim_score(struct conn *conn, __u32 now, __s64 closed_rest,
-					       __u64 reuse_order, __u64 rank)
+static __always_inline __u64 conn_victim_score(struct conn *conn, __u32 now, __u64 reuse_order,
+					       __u64 rank)
 {
 	__u64 key = READ_ONCE(conn->key);
 	__u32 meta = READ_ONCE(conn->meta);
@@ -112,7 +112,8 @@ static __always_inline __u64 conn_victim_score(struct conn *conn, __u32 now, __s
 	__s64 expired = ((__s64)(__u64)config.timeout[state] - age) >> 63;
 	__s64 used = (__s64)(key | -key);
 	__s64 locked = (__s64)key >> 63;
-	__s64 unreported = ((__s64)class - 2) & (age - closed_rest);
+	/* The threshold is 8 s, or 0 without sync. It is read for each way, because the stack has no room for it. */
+	__s64 unreported = ((__s64)class - 2) & (age - (READ_ONCE(config.sync_idle_threshold) >> 2));
 
 	OPTIMIZER_HIDE_VAR(unreported);
 	class |= (__u64)unreported >> 63 << 1;
@@ -181,7 +182,6 @@ __noinline __u64 conn_best_victim(__u32 first_idx, __u32 second_idx, __u32 now)
 {
 	struct conn_set *first = TABLE_AT(conns, first_idx), *second = TABLE_AT(conns, second_idx);
 	__u64 best = ~0ULL >> 1;
-	__s64 closed_rest = config.sync_idle_threshold ? 4 * config.half_second : 0;
 	__u32 first_meta, second_meta;
 
 	if (!first || !second)
@@ -191,12 +191,12 @@ __noinline __u64 conn_best_victim(__u32 first_idx, __u32 second_idx, __u32 now)
 #pragma unroll
 	for (int i = 0; i < WAYS; i++) {
 		best = min_branchless(
-			conn_victim_score(&first->way[i], now, closed_rest,
+			conn_victim_score(&first->way[i], now,
 					  conn_reuse_order(&first->way[i], first_meta, 1),
 					  FIRST_RANK(i)),
 			best);
 		best = min_branchless(
-			conn_victim_score(&second->way[i], now, closed_rest,
+			conn_victim_score(&second->way[i], now,
 					  conn_reuse_order(&second->way[i], second_meta, 0),
 					  SECOND_RANK(i)),
 			best);

@@ -73,10 +73,7 @@ static __always_inline bool icmp_verdict_needs_error(__u32 verdict, __u32 detail
 {
 	if (verdict == VERDICT_TOO_BIG)
 		return detail;
-	/* The VIP may be about to move, and a client that is not refused tries again. */
-	if (verdict == VERDICT_NO_SERVER)
-		return !(config.knobs & KNOB_AWAITING_SYNC);
-	return verdict == VERDICT_TTL_EXPIRED ||
+	return verdict == VERDICT_TTL_EXPIRED || verdict == VERDICT_NO_SERVER ||
 	       (verdict == VERDICT_UNSOLICITED && config.knobs & KNOB_NAT_ICMP_SEND);
 }
 
@@ -156,7 +153,8 @@ static __always_inline bool icmp_prepare_error(struct icmp_error_spec *spec, voi
 	struct ipv6hdr *ip6 = data + 14;
 	__u32 bytes, max_len;
 
-	if (data + 14 + 20 > end)
+	/* While the VIP may be about to move, a client is not refused, so that it tries again. */
+	if (data + 14 + 20 > end || (verdict == VERDICT_NO_SERVER && config.knobs & KNOB_AWAITING_SYNC))
 		return false;
 	__builtin_memcpy(spec->mac, data + 6, 6);
 	__builtin_memcpy(spec->mac + 6, data, 6);

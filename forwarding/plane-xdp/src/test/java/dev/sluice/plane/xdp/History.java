@@ -291,6 +291,13 @@ final class History {
         onSyn(s, sender);
       }
       ModelConnection c = connection(sender, s.toPort());
+      // A closed copy goes without its port if the slot is taken, and no report says so.
+      if (c != null
+          && c.closedAt < time.now()
+          && setup.method == ForwardingMethod.FULLNAT
+          && !portUsers.containsKey(List.of(s.from(), s.port(), s.to(), s.toPort()))) {
+        judge.events.onPortConflict(c.clientEnd(), c.clientEnd());
+      }
       if (c != null && c.establishedAt < time.now() && ModelTcp.has(s, Frame.ACK)) {
         c.acknowledgedAt = Math.min(c.acknowledgedAt, time.now());
       }

@@ -160,7 +160,8 @@ final class HistoryJudge {
   }
 
   private @Nullable Excuse excuseFailure(ModelConnection c) {
-    if (events.cutOffs.stream().anyMatch(m -> isUnprotected(c, m) && c.endedAt > m.at())) {
+    if (events.cutOffs.stream()
+        .anyMatch(m -> (isUnprotected(c, m) || isLostBySecondCrash(c, m)) && c.endedAt > m.at())) {
       return Excuse.LOST_RECORD_BEFORE_A_CRASH;
     } else if (isAnsweredTwice(c)) {
       return Excuse.HANDSHAKE_AT_BOTH_DIRECTORS;
@@ -213,6 +214,16 @@ final class HistoryJudge {
         && (events.missesRecord(c, cutOff.plane(), needed)
             || stalePredecessors(c)
                 .anyMatch(o -> o.isBroken() && o.openers.containsKey(cutOff.plane())));
+  }
+
+  /** The new master had only the record, and failed before it would have kept that as an orphan. */
+  private boolean isLostBySecondCrash(ModelConnection c, Move second) {
+    return events.missesRecord(c, second.plane(), c.endedAt)
+        && events.cutOffs.stream()
+            .filter(first -> first.at() < second.at() && second.at() < first.at() + YOUNG_NANOS)
+            .anyMatch(first ->
+                lacksCopy(c, first)
+                    && c.firstSegments.getOrDefault(first.plane(), Long.MAX_VALUE) > second.at());
   }
 
   private boolean spansMove(ModelConnection c) {
