@@ -220,7 +220,7 @@ final class HistoryJudge {
   private boolean isLostBySecondCrash(ModelConnection c, Move second) {
     return events.missesRecord(c, second.plane(), c.endedAt)
         && events.cutOffs.stream()
-            .filter(first -> first.at() < second.at() && second.at() < first.at() + YOUNG_NANOS)
+            .filter(first -> first.at() < second.at() && second.copiedUpTo() < first.at() + YOUNG_NANOS)
             .anyMatch(first ->
                 lacksCopy(c, first)
                     && c.firstSegments.getOrDefault(first.plane(), Long.MAX_VALUE) > second.at());
