@@ -159,7 +159,10 @@ __noinline int merge_decide(struct conn *conn, struct migrated_conn *copy, __u32
 	if (follows && !conn_is_orphan(copy->state, copy->last_seen, now) &&
 	    (state_is_template(state) || newer_by > (__s32)config.half_second))
 		return MERGE_REPLACE;
-	/* The handshake may be a late duplicate of the established connection's own. */
+	/* The handshake, also as an orphan, may be a late duplicate of the established connection's own. */
+	if (state_is_established(state) && (same || copy->stamp & STAMP_UNPROVEN) &&
+	    conn_is_orphan(copy->state, copy->last_seen, now))
+		return MERGE_KEEP;
 	if (state_is_established(state) && state_progress(copy->state) < PROGRESS_OPEN &&
 	    (same || copy->stamp & STAMP_UNPROVEN))
 		return same && copy->stamp > stamp ? MERGE_JOIN : MERGE_KEEP;

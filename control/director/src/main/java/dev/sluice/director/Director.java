@@ -186,7 +186,10 @@ public final class Director {
         parts.paths().on(probed.report());
       }
       case DirectorInput.PathsProbed probed -> parts.paths().on(probed);
-      case DirectorInput.Clients clients -> parts.paths().on(clients);
+      case DirectorInput.Clients clients -> {
+        parts.paths().on(clients);
+        parts.garpRefresher().on(clients);
+      }
       case DirectorInput.Redispatched redispatched -> parts.redispatches().on(redispatched, now);
       case DirectorInput.Rechecked rechecked -> {
         parts.timedHolds().on(rechecked);

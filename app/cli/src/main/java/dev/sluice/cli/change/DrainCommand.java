@@ -46,8 +46,8 @@ public final class DrainCommand implements Subcommand {
             + " director is MASTER. Announced VIPs get the route class 'drain', so routers"
             + " prefer any other director. Connections that end on this machine, such as"
             + " those of a proxy, break. With track_program they are reset, and --dry-run"
-            + " counts them. With --wait, the command ends only when no client has arrived here"
-            + " for 2 s, and fails at the deadline, or 30 s after the move.",
+            + " counts them. With --wait, the command ends only when neither a client nor a NAT"
+            + " server's reply has arrived here for 2 s, and fails at the deadline, or 30 s after the move.",
         "'drain machine' is for a director that is also a real server. It drains both,"
             + " and waits until the server has no connection left. The command is refused if"
             + " a service would have no healthy server. The drain lasts until 'sluice undrain"

@@ -28,7 +28,7 @@ public enum ProblemCode {
       "fix the cause that 'sluice doctor' names, then run '{sluice reload}'"),
   CANNOT_FORWARD(
       CRITICAL,
-      "This director cannot forward an address of a VRRP instance.",
+      "This director cannot forward a VIP, or a probe fails here that passes on a peer.",
       "fix the cause that 'sluice doctor' names; until then, let another director serve the address"),
   FORWARDING_OFF(
       CRITICAL,
@@ -403,7 +403,7 @@ public enum ProblemCode {
   ADVERTS_FILTERED(
       NOTICE,
       "The master's VRRP adverts do not arrive, but their copies on the sync port do. Failover works, and depends on that port alone. It is a warning if the interface of the adverts has failed altogether, and the election continues on the network of the VIPs.",
-      "allow IP protocol 112 between the directors, in their firewalls and in the network; if the network cannot carry it, nothing needs to be done"),
+      "repair the link, or allow IP protocol 112 between the directors, in their firewalls and in the network; if the network cannot carry it, nothing needs to be done"),
   SYNC_RECORDS_MISSING(
       NOTICE,
       "A peer's sync datagrams, which announce new connections, do not arrive, or some keep getting lost, so a takeover from it would break connections of its last 0.1 s, or of about a second if only its daemon dies.",

@@ -327,6 +327,11 @@ public final class VipOwnershipTable {
     };
   }
 
+  /** Returns whether there are VIPs, and this director neither has nor announces any of them. */
+  public boolean isBackupOfAll() {
+    return masterAddresses.isEmpty() && owners.announced().isEmpty() && !owners.shared().isEmpty();
+  }
+
   /** Returns whether a service's clients come to this director, and to no other. */
   public boolean isServedOnlyHere(VirtualServer.Key service) {
     return serving(service).isHere() && !owners.announced().contains(service.address());

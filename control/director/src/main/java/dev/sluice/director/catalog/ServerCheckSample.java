@@ -7,6 +7,7 @@ import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.lvs.pool.ServiceState;
 import dev.sluice.lvs.symptom.PathProbe.Outcome;
+import java.net.InetAddress;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +42,14 @@ public final class ServerCheckSample {
     if (server != null && report.id().service().equals(pool.key())) {
       server.on(report);
     }
+  }
+
+  /** Returns the addresses of the servers that have passed. */
+  public List<InetAddress> passed() {
+    return servers.keySet().stream()
+        .filter(server -> servers.get(server).hasPassed())
+        .map(RealKey::address)
+        .toList();
   }
 
   /** One server that passes is enough. Where all servers are down, that is the last word. */

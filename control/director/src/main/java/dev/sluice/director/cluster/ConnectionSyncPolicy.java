@@ -37,12 +37,18 @@ public final class ConnectionSyncPolicy {
 
   /** The inputs from which {@link #excludedServices} was computed. */
   private record CacheKey(
-      long version, boolean syncRunning, boolean handoverActive, Set<InetAddress> lostAddresses) {}
+      long version,
+      boolean syncRunning,
+      boolean handoverActive,
+      boolean followsMarks,
+      Set<InetAddress> lostAddresses) {}
 
   private @Nullable CacheKey cacheKey;
 
   /** The services whose connections are not sent, because another director serves them. */
   private Set<VirtualServer.Key> excludedServices = Set.of();
+
+  private Set<VirtualServer.Key> followedServices = Set.of();
 
   /**
    * All services that another director serves. Unlike {@link #excludedServices}, this includes
@@ -91,17 +97,25 @@ public final class ConnectionSyncPolicy {
   public void reconcile(boolean handingOver, boolean checkingServers) {
     isAssistingPeerHandover = peers.isAnyHandingOver();
     boolean handoverActive = handingOver || isAssistingPeerHandover;
+    // behindFirewall() is true if IPVS forwards, which replaces a template only when told to.
+    boolean followsMarks = loader.behindFirewall() && addresses.isBackupOfAll();
     var next =
         new CacheKey(
-            services.version(), peers.isSyncRunning(), handoverActive, dualMaster.lostAddresses());
+            services.version(),
+            peers.isSyncRunning(),
+            handoverActive,
+            followsMarks,
+            dualMaster.lostAddresses());
     if (!next.equals(cacheKey)) {
       cacheKey = next;
       updateExcludedServices(handoverActive);
+      followedServices = followsMarks ? withMarks(excludedServices) : excludedServices;
     }
     out.addIfChanged(
         new DirectorEffect.SetSyncScope(
             new SyncScope(
                 excludedServices,
+                followedServices,
                 takeovers,
                 handoverActive,
                 maglevSync.exemptServices(),
@@ -136,6 +150,16 @@ public final class ConnectionSyncPolicy {
         new DirectorEffect.HoldResets(
             new TcpResetSuppression(
                 awaitsConnections || holdsRefusals, armed, dualMaster.dualMasterCount())));
+  }
+
+  /** The addresses of a firewall mark are often unknown, so no VRRP state excludes it. */
+  private Set<VirtualServer.Key> withMarks(Set<VirtualServer.Key> excluded) {
+    Set<VirtualServer.Key> all = new HashSet<>(excluded);
+    services.activeTable().services().stream()
+        .map(service -> service.key())
+        .filter(key -> key.mark() != 0 && addresses.addressesOf(key).isEmpty())
+        .forEach(all::add);
+    return all;
   }
 
   private void updateExcludedServices(boolean handoverActive) {

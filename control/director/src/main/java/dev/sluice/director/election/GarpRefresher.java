@@ -5,6 +5,7 @@ import dev.sluice.director.cluster.VrrpInstanceSummarizer;
 import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.port.ClockReading;
 import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.port.EffectOutbox;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
@@ -35,6 +36,10 @@ import java.util.stream.Stream;
  * peer reports clients of its addresses. With IPVS, where a backup drops such clients, it also does
  * so for a minute after each move.
  *
+ * <p>A director that has lost the clients' network is a second master that no peer hears. It can
+ * take the servers' gateway address in their ARP tables. So the master also repeats its GARP while
+ * a service has clients, and serves none.
+ *
  * <p>Each connected peer publishes a <em>summary</em> of its state, in which a {@link Router} is
  * one of its VRRP instances. {@link #reconcile} compares these instances with those of its previous
  * call. The director calls it on the core thread.
@@ -62,6 +67,7 @@ public final class GarpRefresher {
   private final Map<String, Long> movedHereNanos = new HashMap<>();
   private final Map<String, Repeat> repeats = new HashMap<>();
   private boolean ticked;
+  private boolean hasUnservedClients;
 
   /** The next repetition of one instance's GARP, and the interval that follows it. */
   private record Repeat(long dueNanos, long intervalNanos) {}
@@ -91,6 +97,11 @@ public final class GarpRefresher {
     }
   }
 
+  public void on(DirectorInput.Clients clients) {
+    hasUnservedClients = !clients.unserved().isEmpty() && !peers.electionPeers().isEmpty();
+    ticked |= hasUnservedClients;
+  }
+
   /** Makes the repetitions due. Called once a second. */
   public void tick() {
     ticked = true;
@@ -102,7 +113,8 @@ public final class GarpRefresher {
     List<String> names =
         soleMasters()
             .filter(instance ->
-                movedHereNanos.containsKey(instance.name())
+                hasUnservedClients
+                    || movedHereNanos.containsKey(instance.name())
                     || instance.addresses().stream().anyMatch(misdirected::contains)
                     || instance.excluded().stream().anyMatch(misdirected::contains))
             .map(VrrpStatus.Instance::name)

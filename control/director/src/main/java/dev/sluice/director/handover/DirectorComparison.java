@@ -124,16 +124,17 @@ record DirectorComparison(List<SuccessorShortcoming> differences, Set<Kind> gain
     return new DirectorComparison(differences, gains);
   }
 
-  /** Returns the VIPs without services, whose clients can reach only the other director. */
+  /** Returns the VIPs in no service's key whose clients can reach only the other director. */
   private static List<InetAddress> unreachableOnlyAt(
       DirectorServingState director, DirectorServingState other) {
-    Map<VirtualServer.Key, Service> services = director.services();
-    return services == null || other.services() == null
+    // Without services, nobody waits for a peer's report of them.
+    Map<VirtualServer.Key, Service> services =
+        director.services() != null ? director.services() : other.services();
+    return services == null
         ? List.of()
         : director.election().unforwarded().stream()
             .filter(vip -> !other.election().unforwarded().contains(vip))
-            .filter(vip ->
-                services.keySet().stream().noneMatch(s -> s.mark() != 0 || s.address().equals(vip)))
+            .filter(vip -> services.keySet().stream().noneMatch(s -> s.address().equals(vip)))
             .toList();
   }
 

@@ -54,6 +54,10 @@ final class NeighborWatch {
     }
   }
 
+  boolean knowsNeighbors(Network network) {
+    return answering.containsKey(network.probe());
+  }
+
   /** Returns who has answered here or on a peer. Without any, the daemon chooses. */
   private List<InetAddress> neighborsToAsk(PathProbe probe, List<Peer> peers) {
     Network network = scope.networkOf(probe.subject().address());

@@ -109,14 +109,16 @@ public final class PathComparison {
   /** Notes the table that the data plane is about to get, and holds refusals back before it. */
   public void onTable(ServiceTable table, ClockReading now) {
     if (scope.name() != null) {
-      suspects.onTable(table).forEach(service -> serverlessSince.put(service, now.nanos()));
+      // The hold concerns all services, so a further one must not prolong it.
+      long since = serverlessSince.values().stream().reduce(now.nanos(), Math::min);
+      suspects.onTable(table).forEach(service -> serverlessSince.put(service, since));
       syncPolicy.holdRefusals(holdsRefusals());
     }
   }
 
   /** Watches the networks. The director calls this once a second. */
   public void tick() {
-    List<PathScope.Network> networks = suspects.takeNetworks();
+    List<PathScope.Network> networks = suspects.takeNetworks(neighbors::knowsNeighbors);
     if (!witnesses().isEmpty()) {
       neighbors.tick(networks.stream(), peers.electionPeers());
     }
@@ -238,7 +240,9 @@ public final class PathComparison {
       ProbeTrial trial = trials.get(result.probe());
       Result remote = resultIn(answer, result.probe());
       helpless |=
-          trial != null && trial.onRound(result, remote, own.request.director(), peerCount, now);
+          trial != null
+              && trial.onRound(
+                  withPeersChecks(result, answer), remote, own.request.director(), peerCount, now);
       if (answer != null
           && result.outcome() != Outcome.PASSED
           && remote.outcome() != Outcome.PASSED) {
@@ -248,6 +252,15 @@ public final class PathComparison {
     if (helpless && trials.values().stream().noneMatch(ProbeTrial::hasEvidence)) {
       turn = (turn + 1) % Math.max(1, peerCount);
     }
+  }
+
+  /** This director's SYNs have the peer's address, so they fail if the servers reject that. */
+  private static Result withPeersChecks(Result local, @Nullable Round answer) {
+    var checks = new PathProbe(Kind.CHECKS, local.probe().subject());
+    return local.probe().kind() == Kind.FORWARDING
+            && resultIn(answer, checks).outcome() == Outcome.FAILED
+        ? new Result(local.probe(), Outcome.FAILED, local.addresses())
+        : local;
   }
 
   private @Nullable Round answerTo(Round request) {

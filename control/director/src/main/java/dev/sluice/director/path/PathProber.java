@@ -16,6 +16,7 @@ import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.lvs.symptom.PathProbe;
 import dev.sluice.lvs.symptom.PathProbe.Kind;
 import dev.sluice.lvs.symptom.PathProbe.Result;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -77,7 +78,7 @@ final class PathProber {
       PathProbe probe = one.probe();
       ServicePool pool = probe.kind() == Kind.NEIGHBORS ? null : catalog.poolOf(probe.subject());
       if (pool != null && probe.kind() == Kind.CHECKS) {
-        var sample = new ServerCheckSample(pool, sample(candidates(pool), id));
+        var sample = new ServerCheckSample(pool, sample(toCheck(pool, one.addresses()), id));
         run.checks.put(probe, sample);
         checks.addAll(sample.checks());
       }
@@ -102,6 +103,13 @@ final class PathProber {
   private static List<Real> candidates(ServicePool pool) {
     List<Real> active = pool.desiredService().reals().stream().filter(r -> r.weight() > 0).toList();
     return active.isEmpty() ? pool.configuredServers() : active;
+  }
+
+  /** The peer may only have been the first to notice that one of many servers is back. */
+  private static List<Real> toCheck(ServicePool pool, List<InetAddress> passingAtPeer) {
+    List<Real> all = candidates(pool);
+    List<Real> named = all.stream().filter(r -> passingAtPeer.contains(r.key().address())).toList();
+    return named.isEmpty() ? all : named;
   }
 
   /** Only direct routing and NAT keep the client's address. A director would answer itself. */
@@ -143,6 +151,6 @@ final class PathProber {
 
   private static Result withChecks(Result result, Run run) {
     ServerCheckSample sample = run.checks.get(result.probe());
-    return sample == null ? result : new Result(result.probe(), sample.outcome(), List.of());
+    return sample == null ? result : new Result(result.probe(), sample.outcome(), sample.passed());
   }
 }

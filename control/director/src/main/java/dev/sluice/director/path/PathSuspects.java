@@ -14,6 +14,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -83,11 +84,17 @@ final class PathSuspects {
         .map(kind -> new PathProbe(kind, service));
   }
 
-  /** Returns the networks whose clients have just vanished, and the idle ones without adverts. */
-  List<Network> takeNetworks() {
+  /**
+   * Returns the networks whose clients have just vanished, and those without adverts. Of these, a
+   * busy one is probed only until the peers can be told whom to ask.
+   */
+  List<Network> takeNetworks(Predicate<Network> knowsNeighbors) {
     List<Network> networks =
         scope.networks().stream()
-            .filter(n -> (n.untested() || deserted.contains(n)) && !servedNetworks.contains(n))
+            .filter(n ->
+                servedNetworks.contains(n)
+                    ? n.untested() && !knowsNeighbors.test(n)
+                    : n.untested() || deserted.contains(n))
             .toList();
     deserted.clear();
     return networks;

@@ -16,7 +16,7 @@ import java.util.List;
  * COMPARING → FAULT     it has failed here and passed there in three rounds
  * COMPARING → RESTING   it has passed here, failed on every peer, or had no verdict in 5 s
  * RESTING   → OVER      after 5 s
- * FAULT     → OVER      it has passed here for 20 s
+ * FAULT     → OVER      it has passed here, or failed there too, for 20 s
  * </pre>
  */
 final class ProbeTrial {
@@ -40,7 +40,7 @@ final class ProbeTrial {
   /** The neighbors to ask, or the address at which this director awaits the servers' replies. */
   List<InetAddress> own;
 
-  /** The address at which the peer awaits the servers' replies. */
+  /** The address at which the peer awaits the servers' replies, or the servers that pass there. */
   private List<InetAddress> peers = List.of();
 
   long askedNanos = Long.MIN_VALUE;
@@ -57,7 +57,7 @@ final class ProbeTrial {
 
   /** Returns the probe as this director runs it. */
   Result here() {
-    return Result.unknown(probe, probe.kind() == Kind.FORWARDING ? peers : own);
+    return Result.unknown(probe, probe.kind() == Kind.NEIGHBORS ? own : peers);
   }
 
   /** Returns the probe as the peer is to run it. */
@@ -89,11 +89,9 @@ final class ProbeTrial {
     boolean crossed = probe.kind() == Kind.FORWARDING;
     Outcome here = (crossed ? remote : local).outcome();
     Outcome there = (crossed ? local : remote).outcome();
-    if (crossed) {
-      own = local.addresses();
-      peers = remote.addresses();
-    }
-    if (here == Outcome.PASSED) {
+    own = crossed ? local.addresses() : own;
+    peers = remote.addresses();
+    if (here == Outcome.PASSED || (there == Outcome.FAILED && stage == Stage.FAULT)) {
       onPassed(now);
     } else if (here == Outcome.FAILED && stage == Stage.FAULT) {
       passingSinceNanos = ClockReading.NEVER;

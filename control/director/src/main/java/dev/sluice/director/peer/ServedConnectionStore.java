@@ -20,6 +20,7 @@ import java.util.function.LongSupplier;
 public final class ServedConnectionStore implements ConnectionStore {
   private final ConnectionStore delegate;
   private final Set<VirtualServer.Key> excludedServices;
+  private final Set<VirtualServer.Key> followedServices;
   private final long takeovers;
   private final boolean handoverActive;
   private final boolean shared;
@@ -29,6 +30,7 @@ public final class ServedConnectionStore implements ConnectionStore {
    * Wraps the data plane's connections.
    *
    * @param excludedServices the services that another director serves
+   * @param followedServices the services for which a peer's entries replace this director's
    * @param takeovers the number of times that this director has taken over services
    * @param handoverActive whether VIPs are moving between directors, in which case half-open
    *     connections are sent, too
@@ -40,12 +42,14 @@ public final class ServedConnectionStore implements ConnectionStore {
   public ServedConnectionStore(
       ConnectionStore delegate,
       Set<VirtualServer.Key> excludedServices,
+      Set<VirtualServer.Key> followedServices,
       long takeovers,
       boolean handoverActive,
       boolean shared,
       Set<VirtualServer.Key> exemptServices) {
     this.delegate = delegate;
     this.excludedServices = excludedServices;
+    this.followedServices = followedServices;
     this.takeovers = takeovers;
     this.handoverActive = handoverActive;
     this.shared = shared;
@@ -139,12 +143,12 @@ public final class ServedConnectionStore implements ConnectionStore {
 
   @Override
   public InsertResult insert(List<SyncedConnection> connections) {
-    return delegate.insert(connections, excludedServices);
+    return delegate.insert(connections, followedServices);
   }
 
   @Override
   public List<SyncedConnection> insertSyncRecords(
       List<SyncedConnection> handshakes, LongSupplier waitedNanos) {
-    return delegate.insertSyncRecords(handshakes, waitedNanos, excludedServices);
+    return delegate.insertSyncRecords(handshakes, waitedNanos, followedServices);
   }
 }

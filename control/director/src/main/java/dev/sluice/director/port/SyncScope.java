@@ -12,6 +12,7 @@ import java.util.Set;
  *
  * @param excludedServices the services that another director serves, and whose connections that
  *     director reports
+ * @param followedServices the services for which a peer's entries replace this director's
  * @param takeovers the number of times that this director has taken over services; each increase
  *     makes the peers request all connections again
  * @param handoverActive whether VIPs are moving between directors, in which case half-open
@@ -23,6 +24,7 @@ import java.util.Set;
  */
 public record SyncScope(
     Set<VirtualServer.Key> excludedServices,
+    Set<VirtualServer.Key> followedServices,
     long takeovers,
     boolean handoverActive,
     Set<VirtualServer.Key> exemptServices,
@@ -30,14 +32,15 @@ public record SyncScope(
     boolean idle) {
 
   /** Sends all connections. This applies until the director's first effect. */
-  public static final SyncScope ALL = new SyncScope(Set.of(), 0, false, Set.of(), false, false);
+  public static final SyncScope ALL =
+      new SyncScope(Set.of(), Set.of(), 0, false, Set.of(), false, false);
 
   /**
    * Returns a view of the data plane's connections with those that {@code connection_sync} sends.
    */
   public ConnectionStore filter(ConnectionStore all) {
     return new ServedConnectionStore(
-        all, excludedServices, takeovers, handoverActive, shared, exemptServices);
+        all, excludedServices, followedServices, takeovers, handoverActive, shared, exemptServices);
   }
 
   /**
@@ -46,6 +49,6 @@ public record SyncScope(
    */
   public ConnectionStore filterWithoutExemptions(ConnectionStore all) {
     return new ServedConnectionStore(
-        all, excludedServices, takeovers, handoverActive, shared, Set.of());
+        all, excludedServices, followedServices, takeovers, handoverActive, shared, Set.of());
   }
 }

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.maintenance.SwitchoverOrder;
 import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.director.port.SyncScope;
 import dev.sluice.director.testing.SamplePeers;
@@ -49,6 +50,18 @@ class ConnectionSyncPolicyTest {
     assertThat(sharing().handoverActive()).isFalse();
     assertThat(holdsResets()).isFalse();
     assertThat(director.told().assistingHandover()).isFalse();
+  }
+
+  @Test
+  void anIpvsBackupTakesTheTemplatesOfAMarkWhoseAddressesAreUnknown() {
+    director.configure(
+        SYNC + instance(100) + "virtual_server fwmark 7 {\n real_server 10.0.0.1 80 {\n }\n}\n");
+    director.give(new DirectorInput.PlaneOpened(true));
+    director.hear(inSync(false, false));
+    assertThat(sharing().followedServices()).extracting(key -> key.mark()).containsExactly(7L);
+
+    director.become(VrrpState.MASTER);
+    assertThat(sharing().followedServices()).isEmpty();
   }
 
   @Test

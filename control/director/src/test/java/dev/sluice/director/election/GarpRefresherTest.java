@@ -4,12 +4,16 @@ import static dev.sluice.director.testing.Blocks.instance;
 import static dev.sluice.director.testing.Blocks.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.port.DirectorEffect;
+import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.testing.Blocks;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.director.testing.TestPair;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import dev.sluice.vrrp.VrrpState;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class GarpRefresherTest {
@@ -41,6 +45,19 @@ class GarpRefresherTest {
     pair.b.become(VrrpState.BACKUP);
     pair.pass(3_000);
     assertThat(pair.a.all(DirectorEffect.SendGratuitousArp.class)).hasSize(1);
+  }
+
+  @Test
+  void aMasterThatServesNoneOfItsClientsRepeatsGarpAtGrowingIntervals() {
+    pair.a.hear(TestDirector.peer(Stage.APART, null));
+    pair.a.forget();
+    for (int second = 0; second < 20; second++) {
+      boolean failing = second < 8;
+      Set<VirtualServer.Key> web = Set.of(Blocks.WEB);
+      pair.a.give(new DirectorInput.Clients(failing ? Set.of() : web, failing ? web : Set.of()));
+      pair.a.pass(1_000);
+    }
+    assertThat(pair.a.all(DirectorEffect.SendGratuitousArp.class)).hasSize(4);
   }
 
   /** The loser would draw the winner's clients, whose connections it does not know. */

@@ -58,11 +58,13 @@ class ServiceComparisonTest {
   }
 
   private static DirectorServingState withoutServices(String name, InetAddress... unforwarded) {
+    // A peer sends no report of services that it does not have.
+    Map<VirtualServer.Key, Service> services = name.equals("lb1") ? Map.of() : null;
     var election =
         new DirectorServingState.Election(
             List.of(), Set.of(), List.of(unforwarded), null, null, null, "");
     return new DirectorServingState(
-        DirectorServingState.Location.REMOTE, name, null, Map.of(), false, null, election, null);
+        DirectorServingState.Location.REMOTE, name, null, services, false, null, election, null);
   }
 
   @Test

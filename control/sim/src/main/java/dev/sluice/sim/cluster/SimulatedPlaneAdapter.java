@@ -90,7 +90,9 @@ final class SimulatedPlaneAdapter {
           if (daemon != null && daemon.director == director) {
             if (!director.thread.isStalled()) {
               get().tick();
-              director.send(host.takeClients());
+              if (host.setup().configuration().cluster() != null) {
+                director.send(host.takeClients());
+              }
               if (ipForwarding != host.ipForwarding()) {
                 ipForwarding = host.ipForwarding();
                 director.thread.run(() -> reportHostFaults(get().table()));

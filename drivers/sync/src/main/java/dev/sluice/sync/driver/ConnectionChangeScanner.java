@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * All senders share the scans. The scanner has three modes:
  *
  * <ul>
- *   <li>Without receivers, it sleeps.
+ *   <li>Without receivers, it only lets the store do its periodic work.
  *   <li>While connections change, it scans about ten times a second, or four times if sync records
  *       report every new connection.
  *   <li>After some seconds without a change, it is idle: it only polls whether the table is quiet,

@@ -3,6 +3,7 @@ package dev.sluice.vrrp.copy;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -30,6 +31,7 @@ public final class SecondPathProofs {
   }
 
   private final Map<String, Long> answeredAt = new HashMap<>();
+  private final Set<String> lapsed = new HashSet<>();
   private final Consumer<Set<String>> onChange;
 
   /** Creates an empty set. {@code onChange} gets all proofs, as lines to store, at each change. */
@@ -55,6 +57,7 @@ public final class SecondPathProofs {
       String line = line(device, peer, answer);
       if (nowNanos - answeredAt.getOrDefault(line, nowNanos) > MAX_SILENCE_NANOS) {
         answeredAt.remove(line);
+        lapsed.add(line);
         onChange.accept(Set.copyOf(answeredAt.keySet()));
       }
     }
@@ -64,6 +67,14 @@ public final class SecondPathProofs {
   public boolean isProven(String device, InetAddress peer, boolean hasIpv4Vip) {
     return answeredAt.containsKey(line(device, peer, Answer.REPLY))
         || (hasIpv4Vip && answeredAt.containsKey(line(device, peer, Answer.ARP)));
+  }
+
+  /**
+   * Returns whether a proof has ended. The network can then carry the copies, and one of the two
+   * directors has lost it.
+   */
+  public boolean hasLapsed(String device, InetAddress peer) {
+    return lapsed.contains(line(device, peer, Answer.REPLY));
   }
 
   private static String line(String device, InetAddress peer, Answer answer) {

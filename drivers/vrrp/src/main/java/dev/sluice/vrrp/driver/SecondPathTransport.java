@@ -8,6 +8,7 @@ import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.vrrp.VrrpCounter;
 import dev.sluice.vrrp.VrrpSnapshot;
+import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.codec.AdvertDecoder;
 import dev.sluice.vrrp.copy.AdvertCopyCodec;
 import dev.sluice.vrrp.copy.AdvertCopyMessage;
@@ -236,6 +237,10 @@ final class SecondPathTransport {
 
   private Verdict verdict(RunningInstance instance) {
     InstancePath state = instance.secondPath;
+    // A peer that has lost the VIPs' network must not take its master with it when it dies.
+    boolean master =
+        engine.router.has(instance.name())
+            && engine.router.state(instance.name()).kind() == VrrpState.MASTER;
     // Without a socket no other master is noticed. V-95 covers the time before the key has been
     // read.
     return state.rule.verdict(
@@ -243,7 +248,8 @@ final class SecondPathTransport {
             .allMatch(peer ->
                 (peer.channel != null || engine.copyTransport.isReadingKey())
                     && engine.interfaces.isRunning(peer.path.device())
-                    && proofs.isProven(peer.path.device(), peer.path.peer(), state.vip != null)));
+                    && (proofs.isProven(peer.path.device(), peer.path.peer(), state.vip != null)
+                        || (master && proofs.hasLapsed(peer.path.device(), peer.path.peer())))));
   }
 
   private void applyVerdict(RunningInstance instance) {

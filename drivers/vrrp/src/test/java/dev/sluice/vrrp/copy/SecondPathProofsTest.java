@@ -30,7 +30,9 @@ class SecondPathProofsTest {
     proofs.onAnswer("eth0", PEER, Answer.REPLY, 0);
     proofs.onPeerRunning("eth0", PEER, 4 * SECOND);
     assertThat(proofs.isProven("eth0", PEER, false)).isTrue();
+    assertThat(proofs.hasLapsed("eth0", PEER)).isFalse();
     proofs.onPeerRunning("eth0", PEER, 6 * SECOND);
+    assertThat(proofs.hasLapsed("eth0", PEER)).isTrue();
     assertThat(proofs.isProven("eth0", PEER, true)).isFalse();
     assertThat(stored.getLast()).isEmpty();
   }

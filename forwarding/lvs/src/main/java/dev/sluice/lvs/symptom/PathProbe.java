@@ -42,7 +42,8 @@ public record PathProbe(Kind kind, VirtualServer.Key subject) {
    * A probe with its outcome, if it has run.
    *
    * @param addresses the neighbors that have answered, or else those to ask. For {@link
-   *     Kind#FORWARDING}, the address at which the reporting director awaits the replies
+   *     Kind#FORWARDING}, the address at which the reporting director awaits the replies, and for
+   *     {@link Kind#CHECKS} the servers that have passed
    */
   public record Result(PathProbe probe, Outcome outcome, List<InetAddress> addresses) {
     public Result {

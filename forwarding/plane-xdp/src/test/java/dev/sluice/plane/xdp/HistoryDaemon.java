@@ -167,7 +167,7 @@ final class HistoryDaemon implements SyncLinkEnvironment {
     long takeovers = scope.takeovers() + (director.isMaster() && !wasMaster ? 1 : 0);
     wasMaster = director.isMaster();
     boolean shared = !director.isMaster() || history.setup.has(HistorySetup.Trait.BOTH_ACTIVE);
-    scope = new SyncScope(excluded, takeovers, handovers > 0, Set.of(), shared, false);
+    scope = new SyncScope(excluded, excluded, takeovers, handovers > 0, Set.of(), shared, false);
     director.plane().awaitConnections(handovers > 0 || wonSplitBrain);
     importRecords();
   }

@@ -1,6 +1,7 @@
 package dev.sluice.plane.xdp;
 
 import static dev.sluice.plane.xdp.EventQueue.SECOND;
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
 import dev.sluice.lvs.DataPlane.Connection;
 import dev.sluice.lvs.PlaneSpec;
@@ -122,6 +123,22 @@ final class HistoryDirector {
     host.enter();
     XdpPlane _ = plane();
     Objects.requireNonNull(plane).apply(history.setup.table(this, server));
+    if (server != 0 && history.setup.isCrowded) {
+      freeAnsweredHandshakes();
+    }
+  }
+
+  /** Frees the slots that {@code handshake_try_claim()} would give to another flow. */
+  private void freeAnsweredHandshakes() {
+    MemorySegment slots = plane().maps().map(Layout.HANDSHAKES_MAP).mmap();
+    for (long at = 0; at < slots.byteSize(); at += Layout.Handshake.SIZE) {
+      long progress = at + Layout.Handshake.PROGRESS;
+      int state = slots.get(JAVA_BYTE, progress + Layout.HandshakeProgress.STATE);
+      int tried = slots.get(JAVA_BYTE, progress + Layout.HandshakeProgress.TRIED_COUNT);
+      if (state == Layout.HANDSHAKE_ANSWERED && tried == 1) {
+        slots.asSlice(at, Layout.Handshake.SIZE).fill((byte) 0);
+      }
+    }
   }
 
   void configureRecords(List<PlaneSyncSettings.Recipient> recipients, long startedAt) {

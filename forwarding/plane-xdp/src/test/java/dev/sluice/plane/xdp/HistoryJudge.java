@@ -7,6 +7,7 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.lvs.DataPlane.Connection;
 import dev.sluice.plane.xdp.HistoryPast.ClientEnd;
 import dev.sluice.plane.xdp.HistoryPast.Move;
+import dev.sluice.plane.xdp.HistoryPast.Period;
 import dev.sluice.plane.xdp.ModelConnection.Ending;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -58,12 +59,14 @@ final class HistoryJudge {
   private final EventQueue time;
   private final boolean persistent;
   private final boolean proxied;
+  private final boolean seesReplies;
   private final List<ModelConnection> connections = new ArrayList<>();
 
   HistoryJudge(EventQueue time, HistorySetup setup) {
     this.time = time;
     persistent = setup.has(HistorySetup.Trait.PERSISTENCE);
     proxied = setup.hasSynProxy();
+    seesReplies = setup.method.translates();
     events = new HistoryPast(time);
   }
 
@@ -123,7 +126,9 @@ final class HistoryJudge {
    */
   void onRejectedCopy(HistoryDirector director, ClientEnd client, boolean reported) {
     Excuse excuse =
-        hadPortConflictInSplit(client) ? Excuse.PORT_AT_BOTH_MASTERS : excuseConflict(director);
+        events.hadConflictInSplit(client, new Period(0, time.now()))
+            ? Excuse.PORT_AT_BOTH_MASTERS
+            : excuseConflict(director);
     events.onPortConflict(client, client);
     if (reported) {
       report("no room: the copy of %s was rejected at %s".formatted(client, now()), excuse);
@@ -168,7 +173,8 @@ final class HistoryJudge {
     } else if (events.moves.stream().anyMatch(move -> hasMetPredecessor(c, move))) {
       return Excuse.SEGMENT_BEFORE_ITS_RECORD;
     } else if ((c.server == 0 && isBlocked(c))
-        || (c.establishedAt - c.openedAt > EventQueue.SECOND && sharesEntry(c, c.openedAt))) {
+        || (Math.min(c.establishedAt, c.endedAt) - c.openedAt > EventQueue.SECOND
+            && sharesEntry(c, c.openedAt))) {
       return Excuse.ENTRY_SHARED_BY_MANY_PORTS;
     }
     if (sharesPortInSplit(c)) {
@@ -220,7 +226,8 @@ final class HistoryJudge {
   private boolean isLostBySecondCrash(ModelConnection c, Move second) {
     return events.missesRecord(c, second.plane(), c.endedAt)
         && events.cutOffs.stream()
-            .filter(first -> first.at() < second.at() && second.copiedUpTo() < first.at() + YOUNG_NANOS)
+            .filter(
+                first -> first.at() < second.at() && second.copiedUpTo() < first.at() + YOUNG_NANOS)
             .anyMatch(first ->
                 lacksCopy(c, first)
                     && c.firstSegments.getOrDefault(first.plane(), Long.MAX_VALUE) > second.at());
@@ -267,10 +274,6 @@ final class HistoryJudge {
     return stalePredecessors(c).anyMatch(o -> o.toPort != c.toPort && hasEndedUnseen(o));
   }
 
-  private boolean hadPortConflictInSplit(ClientEnd client) {
-    return !events.splits.isEmpty() && !events.rivalsOf(client).isEmpty();
-  }
-
   /** The new master has given the local port of an unknown connection to another one. */
   private boolean sharesPortAfterCrash(ModelConnection c, Move cutOff) {
     List<ClientEnd> rivals = events.rivalsOf(c.clientEnd());
@@ -282,7 +285,7 @@ final class HistoryJudge {
   }
 
   private boolean sharesPortInSplit(ModelConnection c) {
-    return hadPortConflictInSplit(c.clientEnd())
+    return events.hadConflictInSplit(c.clientEnd(), new Period(c.openedAt, c.endedAt))
         || (events.splitsWithHandshakeOf(c).findAny().isPresent()
             && predecessors(c).findAny().isPresent());
   }
@@ -400,6 +403,8 @@ final class HistoryJudge {
     lastByPort.forEach((client, c) -> {
       Connection entry = byClient.get(client);
       boolean established = entry != null && entry.state().equals("ESTABLISHED");
+      boolean halfClosed =
+          seesReplies && entry != null && Set.of("FIN_WAIT", "CLOSE_WAIT").contains(entry.state());
       boolean atServer = entry != null && serverOf(entry) == c.server;
       if (c.failure == null && c.ending == Ending.STAYS_OPEN && !(established && atServer)) {
         report(
@@ -407,7 +412,9 @@ final class HistoryJudge {
             (atServer || entry == null) && sharesEntry(c)
                 ? Excuse.ENTRY_SHARED_BY_MANY_PORTS
                 : null);
-      } else if (c.failure == null && c.ending != Ending.STAYS_OPEN && established) {
+      } else if (c.failure == null
+          && c.ending != Ending.STAYS_OPEN
+          && (established || halfClosed)) {
         report(
             "stale: %s has ended, but not at %s".formatted(c, director), excuseStale(c, director));
       }

@@ -40,6 +40,8 @@ final class HistoryPast {
     }
   }
 
+  private record Rival(ClientEnd client, long noticedAt) {}
+
   private record Sent(long at, long stamp) {}
 
   private record Arrival(long sentAt, long stamp, long at, String plane) {}
@@ -60,7 +62,7 @@ final class HistoryPast {
   private final Map<String, List<Recipient>> recipients = new HashMap<>();
   private final Map<String, List<Period>> absences = new HashMap<>();
   private final Map<Integer, List<Period>> drains = new HashMap<>();
-  private final Map<ClientEnd, List<ClientEnd>> rivals = new HashMap<>();
+  private final Map<ClientEnd, List<Rival>> rivals = new HashMap<>();
 
   HistoryPast(EventQueue time) {
     this.time = time;
@@ -117,11 +119,24 @@ final class HistoryPast {
    * @param rival for whom, or the client itself if that is unknown
    */
   void onPortConflict(ClientEnd client, ClientEnd rival) {
-    listOf(rivals, client).add(rival);
+    listOf(rivals, client).add(new Rival(rival, time.now()));
   }
 
   List<ClientEnd> rivalsOf(ClientEnd client) {
-    return listOf(rivals, client);
+    return listOf(rivals, client).stream().map(Rival::client).toList();
+  }
+
+  /**
+   * Returns whether a client's port has had a conflict since a split, and was in use between the
+   * two. A conflict may show only when the split is healed.
+   */
+  boolean hadConflictInSplit(ClientEnd client, Period use) {
+    return splits.stream()
+        .anyMatch(split ->
+            listOf(rivals, client).stream()
+                .anyMatch(r ->
+                    r.noticedAt >= split.from
+                        && use.overlaps(split.from, Math.max(split.to, r.noticedAt))));
   }
 
   boolean wasDrained(int server, long from, long to) {

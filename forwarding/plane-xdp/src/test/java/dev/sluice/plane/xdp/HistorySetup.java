@@ -45,6 +45,9 @@ final class HistorySetup {
   /** With many ports: whether each connection has another one, as with passive FTP. */
   final boolean usesNewPorts;
 
+  /** Whether other clients take the slots of answered handshakes, as on a busy director. */
+  final boolean isCrowded;
+
   final Hook hook;
   final ForwardingMethod method;
   private final ClientAddress clientAddress;
@@ -56,6 +59,7 @@ final class HistorySetup {
         .filter(t -> time.chance(60) && allowed.contains(t))
         .forEach(traits::add);
     usesNewPorts = seed % 8 == 4;
+    isCrowded = seed % 2 == 1;
     hook = time.pick(Hook.XDP, Hook.TC);
     method =
         time.pick(

@@ -22,6 +22,7 @@ import dev.sluice.lvs.symptom.PathProbe.Outcome;
 import dev.sluice.lvs.symptom.PathProbe.Result;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -32,6 +33,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs this director's half of the probes {@link PathProbe.Kind#FORWARDING}. It forwards SYNs that
@@ -61,7 +63,9 @@ final class ForwardedSynProbe {
   private ForwardedSynProbe() {}
 
   static boolean takes(Task task, boolean ipv6) {
-    return !task.servers().isEmpty() && task.probe().subject().ipv6() == ipv6;
+    return !task.servers().isEmpty()
+        && task.probe().subject().ipv6() == ipv6
+        && task.addresses().stream().allMatch(from -> from instanceof Inet6Address == ipv6);
   }
 
   /** Returns for each probe of this IP version whether the other director's SYNs were answered. */
@@ -136,7 +140,11 @@ final class ForwardedSynProbe {
     }
   }
 
-  /** Leaves out a probe to whose servers this host has no route. */
+  private static boolean isEthernet(@Nullable Link link) {
+    return link != null && link.arpType() == Link.ETHERNET;
+  }
+
+  /** Leaves out a probe to whose servers this host has no route over Ethernet. */
   private static List<Plan> plan(ProbePaths run, boolean ipv6, Set<InetAddress> vips) {
     List<Plan> plans = new ArrayList<>();
     try (var netlink = RtnetlinkClient.open()) {
@@ -154,6 +162,7 @@ final class ForwardedSynProbe {
           Route route = LinkFaultProbe.route(routes, address);
           if (route == null
               || !route.forwards()
+              || !isEthernet(links.get(route.outInterface()))
               || address.getClass() != service.address().getClass()) {
             continue;
           }

@@ -76,7 +76,10 @@ public final class PathProbeSender {
     }
   }
 
-  /** Only the director that asks chooses neighbors, so that both ask the same ones. */
+  /**
+   * Only the director that asks chooses neighbors, so that both ask the same ones. The clients of
+   * announced VIPs come through each director's own gateway, though.
+   */
   private static Result askNeighbors(
       Task task, String device, boolean chooses, Set<InetAddress> vips) {
     boolean ipv6 = task.probe().subject().ipv6();
@@ -95,11 +98,13 @@ public final class PathProbeSender {
       // This host may be the peer's neighbor, and would not answer itself.
       List<InetAddress> asked = new ArrayList<>(task.addresses());
       own.forEach(address -> asked.remove(address.address()));
-      if (asked.isEmpty() && chooses) {
-        asked.addAll(
-            exit != null && exit.outInterface() == link.index() && exit.gateway() != null
-                ? List.of(exit.gateway())
-                : knownNeighbors(netlink, link, ipv6, vips));
+      InetAddress gateway =
+          exit != null && exit.outInterface() == link.index() ? exit.gateway() : null;
+      if (gateway != null && (device.isEmpty() || (asked.isEmpty() && chooses))) {
+        asked.clear();
+        asked.add(gateway);
+      } else if (asked.isEmpty() && chooses && !device.isEmpty()) {
+        asked.addAll(knownNeighbors(netlink, link, ipv6, vips));
       }
       var solicitor =
           ipv6 ? new ProbeSourceSelector(own, vips).solicitor(link, netlink.links()) : null;

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntSupplier;
+import java.util.stream.Stream;
 
 /**
  * Reads the table of half-open connections for connection sync. {@link XdpConnectionStore} calls it
@@ -59,9 +60,7 @@ final class HandshakeReader {
 
   /** Returns the recent handshakes. Older ones are unlikely to complete. */
   List<SyncedConnection> recent(int maxCount) {
-    if (clock.getAsInt() - orphanedAt > jiffiesPerSecond) {
-      orphans = List.of();
-    }
+    forgetOldOrphans();
     List<SyncedConnection> found = collect(Duration.ZERO, MAX_HANDSHAKE_AGE, maxCount);
     found.addAll(orphans.subList(0, Math.min(orphans.size(), maxCount - found.size())));
     return found;
@@ -76,14 +75,24 @@ final class HandshakeReader {
    */
   List<SyncedConnection> takeOrphans(Duration minAge, Duration maxAge, int timeout) {
     int timeoutCentis = (int) (timeout * 100L / jiffiesPerSecond);
-    orphanedAt = clock.getAsInt();
-    orphans =
+    List<SyncedConnection> taken =
         collect(minAge, maxAge, Integer.MAX_VALUE).stream()
             .filter(
                 c -> c.state() == ConnectionState.SYN_RECV || c.state() == ConnectionState.SYNACK)
             .map(c -> c.withState(ConnectionState.CLOSE, c.idle() - timeoutCentis))
             .toList();
-    return orphans;
+    forgetOldOrphans();
+    if (!taken.isEmpty()) {
+      orphanedAt = clock.getAsInt();
+      orphans = Stream.concat(taken.stream(), orphans.stream()).toList();
+    }
+    return taken;
+  }
+
+  private void forgetOldOrphans() {
+    if (clock.getAsInt() - orphanedAt > jiffiesPerSecond) {
+      orphans = List.of();
+    }
   }
 
   private List<SyncedConnection> collect(Duration minAge, Duration maxAge, int maxCount) {
