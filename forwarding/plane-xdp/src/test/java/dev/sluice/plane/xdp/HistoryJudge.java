@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -197,9 +198,12 @@ final class HistoryJudge {
   }
 
   private boolean hasEndedUnseen(ModelConnection c) {
-    return events.isInSplit(c.closedAt)
-        || events.cutOffs.stream()
-            .anyMatch(m -> m.lacksCopyOf(c.closedAt) && c.closedAt < m.at() + TRANSIT_NANOS);
+    return isUnseen(c.closedAt);
+  }
+
+  private boolean isUnseen(long at) {
+    return events.isInSplit(at)
+        || events.cutOffs.stream().anyMatch(m -> m.lacksCopyOf(at) && at < m.at() + TRANSIT_NANOS);
   }
 
   /**
@@ -412,13 +416,22 @@ final class HistoryJudge {
             (atServer || entry == null) && sharesEntry(c)
                 ? Excuse.ENTRY_SHARED_BY_MANY_PORTS
                 : null);
-      } else if (c.failure == null
-          && c.ending != Ending.STAYS_OPEN
-          && (established || halfClosed)) {
+      } else if (c.failure == null && c.ending != Ending.STAYS_OPEN && established) {
         report(
             "stale: %s has ended, but not at %s".formatted(c, director), excuseStale(c, director));
+      } else if (c.failure == null && c.ending != Ending.STAYS_OPEN && halfClosed) {
+        report(
+            "half closed: %s has ended, but not at %s".formatted(c, director),
+            hasLostLastFin(c, director)
+                ? Excuse.ENTRY_OF_A_CUT_OFF_DIRECTOR
+                : excuseStale(c, director));
       }
     });
+  }
+
+  private boolean hasLostLastFin(ModelConnection c, HistoryDirector director) {
+    return LongStream.of(c.endedAt, c.lastSentAt)
+        .anyMatch(at -> isUnseen(at) || events.wasAbsent(director.life(), at));
   }
 
   private @Nullable Excuse excuseStale(ModelConnection c, HistoryDirector director) {

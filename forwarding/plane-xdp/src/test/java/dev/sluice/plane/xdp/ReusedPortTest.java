@@ -56,6 +56,8 @@ class ReusedPortTest {
   @CsvSource({
     "DR, false",
     "DR, true",
+    "TUN, false",
+    "TUN, true",
     "NAT, false",
     "NAT, true",
     "FULLNAT, false",
@@ -68,6 +70,29 @@ class ReusedPortTest {
       r.backup.resolve();
       for (int i = 1; i <= 5; i++) {
         Flow flow = d.open(r.backup, 4000, i * 100_000L);
+        if (reset) {
+          d.send(r.backup, flow.request(Frame.RST | ACK));
+        } else {
+          d.close(r.backup, flow);
+        }
+      }
+
+      r.backup.plane.tick();
+      assertThat(r.backup.plane.attempts().values())
+          .extracting(ConnectionAttempts::opened, ConnectionAttempts::completed)
+          .containsExactly(tuple(5L, 5L));
+    });
+  }
+
+  @ParameterizedTest
+  @CsvSource({"NAT, false", "NAT, true", "FULLNAT, false", "FULLNAT, true"})
+  void alsoBehindTheSynProxy(ForwardingMethod method, boolean reset) {
+    run((r, d) -> {
+      d.serveBehindSynProxy(method);
+      r.backup.plane.tick();
+      r.backup.resolve();
+      for (int i = 1; i <= 5; i++) {
+        Flow flow = d.openThroughSynProxy(r.backup, i * 100_000L);
         if (reset) {
           d.send(r.backup, flow.request(Frame.RST | ACK));
         } else {

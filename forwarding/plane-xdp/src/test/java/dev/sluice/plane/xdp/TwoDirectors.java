@@ -5,6 +5,7 @@ import static dev.sluice.plane.xdp.Frame.FIN;
 import static dev.sluice.plane.xdp.Frame.SYN;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.FullNat;
 import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
@@ -45,6 +46,15 @@ record TwoDirectors(RecordRig rig) {
 
   void serve(
       ForwardingMethod method, int port, Persistence persistence, int drained, Exclusion drain) {
+    apply(port, persistence, Features.NONE, servers(method, port, drained, drain));
+  }
+
+  void serveBehindSynProxy(ForwardingMethod method) {
+    Features features = Features.NONE.withSynProxy(SynProxy.ON);
+    apply(80, Persistence.NONE, features, servers(method, 80, 0, Exclusion.NONE));
+  }
+
+  private List<Real> servers(ForwardingMethod method, int port, int drained, Exclusion drain) {
     String network = rig.family == Family.IPV4 ? "10.2.0." : "2001:db8:2::";
     FullNat fullNat =
         method == ForwardingMethod.FULLNAT
@@ -57,12 +67,16 @@ record TwoDirectors(RecordRig rig) {
       var real = new Real(key, 1, method, 0, 0, Tunnel.ipip(), fullNat, Exclusion.NONE);
       servers.add(lastByte == drained ? real.withExclusion(drain) : real);
     }
+    return servers;
+  }
+
+  private void apply(int port, Persistence persistence, Features features, List<Real> servers) {
     var key = Rig.key(Protocol.TCP, rig.family.vip, port);
     rig.apply(
         new ServiceTable(
             List.of(
                 new ServiceTable.Service(
-                    key, Scheduling.of("rr"), persistence, Features.NONE, servers))));
+                    key, Scheduling.of("rr"), persistence, features, servers))));
   }
 
   void serve(ForwardingMethod method) {
@@ -88,7 +102,10 @@ record TwoDirectors(RecordRig rig) {
             RecordRig.NONE);
     Outcome out = rig.send(director, syn);
     assertThat(out.forwarded(rig.hook)).as("the SYN is forwarded").isTrue();
-    Segment atServer = Segment.of(Arrays.copyOfRange(out.bytes(), 14, out.bytes().length));
+    // A tunnel adds a header, and leaves the segment as it is.
+    boolean tunneled = out.bytes()[rig.family == Family.IPV4 ? 23 : 20] != Protocol.TCP.number();
+    Segment atServer =
+        tunneled ? syn : Segment.of(Arrays.copyOfRange(out.bytes(), 14, out.bytes().length));
     long next = 501;
     if (!Rig.ip(atServer.to()).equals(Rig.ip(rig.family.vip))) {
       Segment synAck = atServer.answer(500, atServer.sequence() + 1, SYN | ACK);
@@ -99,6 +116,16 @@ record TwoDirectors(RecordRig rig) {
 
   Flow open(Rig director, int clientPort, long first) {
     Flow flow = begin(director, clientPort, 80, first);
+    send(director, flow.request(ACK));
+    return flow;
+  }
+
+  Flow openThroughSynProxy(Rig director, long first) {
+    Segment syn = rig.request(1, SYN, 0).next(first, 0, SYN);
+    long next = Segment.of(rig.forward(director, syn)).sequence() + 1;
+    Segment atServer = Segment.of(rig.forward(director, syn.next(first + 1, next, ACK)));
+    var flow = new Flow(syn, atServer, 0, next);
+    send(director, atServer.answer(500, atServer.sequence() + 1, SYN | ACK));
     send(director, flow.request(ACK));
     return flow;
   }

@@ -31,6 +31,9 @@ final class FaultPlayer {
   /** For so long, a lab must be ready and serve all clients to count as being as before. */
   private static final Duration CALM = Duration.ofSeconds(3);
 
+  /** A new master repeats its gratuitous ARP for 10 s, which no steady state does. */
+  private static final Duration SETTLING = Duration.ofSeconds(8);
+
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
   private final FaultLab lab;
@@ -81,6 +84,9 @@ final class FaultPlayer {
       if (awaitCalm().isEmpty()) {
         throw new LabException("clients fail before the fault:\n" + lab.lab().logs(40));
       }
+    }
+    if (!fault.mustMoveNothing() && lab.setup().isNat()) {
+      BenchRun.sleep(SETTLING);
     }
     note("the fault '" + fault.name() + "' is injected");
     VipMoves before = lab.moves();
