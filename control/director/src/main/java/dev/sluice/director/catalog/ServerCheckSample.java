@@ -46,9 +46,9 @@ public final class ServerCheckSample {
 
   /** Returns the addresses of the servers that have passed. */
   public List<InetAddress> passed() {
-    return servers.keySet().stream()
-        .filter(server -> servers.get(server).hasPassed())
-        .map(RealKey::address)
+    return servers.entrySet().stream()
+        .filter(server -> server.getValue().hasPassed())
+        .map(server -> server.getKey().address())
         .toList();
   }
 
