@@ -26,9 +26,6 @@ import java.util.stream.Collectors;
 public final class LabHost {
   private static final Duration DEADLINE = Duration.ofSeconds(60);
 
-  /** The interface flag of netdevice(7) that means that the device has a carrier. */
-  private static final int IFF_LOWER_UP = 0x10000;
-
   private static final int LOOPBACK_IFINDEX = 1;
 
   private final Lab lab;
@@ -145,7 +142,7 @@ public final class LabHost {
       try (RtnetlinkClient kernel = RtnetlinkClient.open()) {
         Set<Integer> live =
             kernel.links().stream()
-                .filter(link -> link.up() && (link.flags() & IFF_LOWER_UP) != 0)
+                .filter(link -> link.up() && link.hasCarrier())
                 .map(Link::index)
                 .collect(Collectors.toSet());
         return kernel.addresses().stream()

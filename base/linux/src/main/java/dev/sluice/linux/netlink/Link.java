@@ -52,6 +52,8 @@ public record Link(
   /** The interface is operational, which means that it has a carrier. */
   public static final int IFF_RUNNING = 0x40;
 
+  private static final int IFF_LOWER_UP = 0x10000;
+
   /** The interface does not use ARP. */
   public static final int IFF_NOARP = 0x80;
 
@@ -69,6 +71,11 @@ public record Link(
   /** Whether packets can flow: set up, and with a carrier. */
   public boolean running() {
     return (flags & (IFF_UP | IFF_RUNNING)) == (IFF_UP | IFF_RUNNING);
+  }
+
+  /** Whether the driver has a carrier. {@link #running} follows up to a second later. */
+  public boolean hasCarrier() {
+    return (flags & IFF_LOWER_UP) != 0;
   }
 
   /** Whether it is the loopback. */

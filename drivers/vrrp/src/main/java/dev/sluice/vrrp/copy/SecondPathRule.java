@@ -35,6 +35,7 @@ public final class SecondPathRule {
   }
 
   private boolean linkLost;
+  private boolean hadCarrier = true;
   private long otherMasterUntilNanos = VrrpTimers.NONE;
   private long probeAtNanos = VrrpTimers.NONE;
 
@@ -50,6 +51,14 @@ public final class SecondPathRule {
       // first probe still comes long before a backup's timer expires.
       probeAtNanos = lost ? nowNanos + intervalNanos / 2 : VrrpTimers.NONE;
     }
+  }
+
+  /**
+   * Records the carrier as it was read after a master had lost its own. The two ends of a cut cable
+   * are notified at different times, and the later one must not take over meanwhile.
+   */
+  public void onCarrierRead(boolean carrier) {
+    hadCarrier = carrier;
   }
 
   /**
@@ -76,7 +85,7 @@ public final class SecondPathRule {
     } else {
       onOtherMaster(intervalNanos, nowNanos);
     }
-    return !sender.isWorseThan(fitness(ineligible));
+    return !sender.isWorseThan(fitness(ineligible)) || (sender == Fitness.LINK_LOST && !hadCarrier);
   }
 
   /**

@@ -156,6 +156,11 @@ final class NetworkMonitor implements AutoCloseable {
     }
   }
 
+  /** Reads whether a link has a carrier now, which the kernel reports up to a second late. */
+  void readCarrier(int ifindex, Consumer<Boolean> onResult) {
+    readAsync(() -> netlink.link(ifindex).filter(Link::hasCarrier).isPresent(), onResult, () -> {});
+  }
+
   /** Subscribes to or unsubscribes from route and rule notifications. */
   void setWatchRoutes(boolean enabled) {
     if (enabled && routeWatcher == null) {

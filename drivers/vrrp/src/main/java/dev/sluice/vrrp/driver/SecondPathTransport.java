@@ -401,6 +401,9 @@ final class SecondPathTransport {
     int priority = decoder.priority();
     long interval = CopiedAdvert.intervalNanos(decoder);
     boolean ineligible = isIneligible(instance);
+    if (sender == Fitness.LINK_LOST && state.applied == Verdict.LINKED) {
+      engine.networkMonitor.readCarrier(instance.ifindex, state.rule::onCarrierRead);
+    }
     boolean counts = state.rule.onCopy(sender, ineligible, priority, interval, arrivalNanos);
     applyVerdict(instance);
     if (!counts || state.arrivals.matchCopy(source, priority, arrivalNanos)) {

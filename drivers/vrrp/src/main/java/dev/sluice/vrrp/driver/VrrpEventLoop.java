@@ -104,7 +104,7 @@ final class VrrpEventLoop implements AutoCloseable {
 
   private final Arena arena = Arena.ofShared();
   private final RtnetlinkClient netlink;
-  private final NetworkMonitor networkMonitor;
+  final NetworkMonitor networkMonitor;
   private final PacketSocket garpSocket;
   private final EventLoop.Timer timer;
   private final EventLoop.Timer repairTimer;

@@ -24,6 +24,13 @@ class SecondPathRuleTest {
   }
 
   @Test
+  void aMasterWithoutItsLinkCountsIfOurCarrierIsGoneBeforeTheKernelSaysSo() {
+    assertThat(rule.onCopy(Fitness.LINK_LOST, false, 150, INTERVAL, 0)).isFalse();
+    rule.onCarrierRead(false);
+    assertThat(rule.onCopy(Fitness.LINK_LOST, false, 150, INTERVAL, 100)).isTrue();
+  }
+
+  @Test
   void aMasterThatDiedTogetherWithTheLinkDoesNotCount() {
     assertThat(rule.onCopy(Fitness.FIT, false, 150, INTERVAL, 0)).isTrue();
     rule.setLinkLost(true, INTERVAL, 1);

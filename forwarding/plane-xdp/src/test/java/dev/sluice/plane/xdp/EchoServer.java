@@ -14,10 +14,12 @@ final class EchoServer {
 
   private final EventQueue time;
   private final int number;
+  private final long synAckRetryNanos;
   private final Consumer<Segment> wire;
   private final Map<List<?>, ModelTcp> sockets = new HashMap<>();
 
-  EchoServer(EventQueue time, int number, Consumer<Segment> wire) {
+  EchoServer(EventQueue time, int number, long synAckRetryNanos, Consumer<Segment> wire) {
+    this.synAckRetryNanos = synAckRetryNanos;
     this.time = time;
     this.number = number;
     this.wire = wire;
@@ -30,7 +32,7 @@ final class EchoServer {
       var accepted = new ModelTcp(time, in.answer(0, 0, 0), time.random.nextInt(), wire);
       sockets.put(key, accepted);
       accepted.onChange(new Session(accepted));
-      accepted.accept(in);
+      accepted.accept(in, synAckRetryNanos);
     } else if (socket != null && socket.exists()) {
       socket.receive(in);
     } else if (!ModelTcp.has(in, Frame.RST)) {

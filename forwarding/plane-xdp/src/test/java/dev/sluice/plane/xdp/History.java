@@ -85,7 +85,8 @@ final class History {
     clientsUse = setup.has(Trait.BOTH_ACTIVE) ? null : a;
     serversUse = a;
     judge = new HistoryJudge(time, setup);
-    SERVERS.forEach(n -> servers.put(n, new EchoServer(time, n, this::fromServer)));
+    long retry = setup.isCrowded ? SECOND - MILLI : SECOND;
+    SERVERS.forEach(n -> servers.put(n, new EchoServer(time, n, retry, this::fromServer)));
   }
 
   /** Returns whether the events are long over, so that only a few connections can still hang. */

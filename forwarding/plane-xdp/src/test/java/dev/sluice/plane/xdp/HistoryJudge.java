@@ -407,8 +407,12 @@ final class HistoryJudge {
     lastByPort.forEach((client, c) -> {
       Connection entry = byClient.get(client);
       boolean established = entry != null && entry.state().equals("ESTABLISHED");
+      // The response to a repeated SYN can follow the client's FIN, and then reopens the entry.
       boolean halfClosed =
-          seesReplies && entry != null && Set.of("FIN_WAIT", "CLOSE_WAIT").contains(entry.state());
+          seesReplies
+              && c.establishedAt - c.openedAt < EventQueue.SECOND
+              && entry != null
+              && Set.of("FIN_WAIT", "CLOSE_WAIT").contains(entry.state());
       boolean atServer = entry != null && serverOf(entry) == c.server;
       if (c.failure == null && c.ending == Ending.STAYS_OPEN && !(established && atServer)) {
         report(

@@ -45,7 +45,10 @@ final class HistorySetup {
   /** With many ports: whether each connection has another one, as with passive FTP. */
   final boolean usesNewPorts;
 
-  /** Whether other clients take the slots of answered handshakes, as on a busy director. */
+  /**
+   * Whether other clients take the slots of answered handshakes, as on a busy director. The servers
+   * then also repeat a SYN-ACK a little early, so that it crosses the client's next SYN.
+   */
   final boolean isCrowded;
 
   final Hook hook;
@@ -59,7 +62,7 @@ final class HistorySetup {
         .filter(t -> time.chance(60) && allowed.contains(t))
         .forEach(traits::add);
     usesNewPorts = seed % 8 == 4;
-    isCrowded = seed % 2 == 1;
+    isCrowded = seed % 8 == 5;
     hook = time.pick(Hook.XDP, Hook.TC);
     method =
         time.pick(

@@ -90,10 +90,10 @@ final class ModelTcp {
     sendAndRetry(SECOND);
   }
 
-  void accept(Segment syn) {
+  void accept(Segment syn, long retryNanos) {
     state = State.SYN_RECEIVED;
     expected = (int) syn.sequence() + 1;
-    sendAndRetry(SECOND);
+    sendAndRetry(retryNanos);
   }
 
   void send(String text, boolean fin) {
