@@ -34,6 +34,7 @@ final class FaultPlayer {
   /** A new master repeats its gratuitous ARP for 10 s, which no steady state does. */
   private static final Duration SETTLING = Duration.ofSeconds(8);
 
+  private static final int MAX_LOGGED_FAILURES = 20;
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
   private final FaultLab lab;
@@ -115,9 +116,23 @@ final class FaultPlayer {
         calm.isPresent() ? calm.getAsLong() - repairNanos : Run.NEVER);
   }
 
-  private static Phase phase(Tally tally, int moves) {
-    return new Phase(
-        tally.requests(), tally.failures(), tally.maxLatencyNanos(), tally.maxPauseNanos, moves);
+  /** Sums a tally up, and logs its first failures. */
+  private Phase phase(Tally tally, int moves) {
+    var sums =
+        new Phase(
+            tally.requests(), tally.failures(), tally.maxLatencyNanos(), tally.maxPauseNanos, moves);
+    for (Tally.Failure one : tally.takeFailures().stream().limit(MAX_LOGGED_FAILURES).toList()) {
+      Instant at = Instant.now().plusNanos(one.failedNanos() - System.nanoTime());
+      log.append(
+          "client: %s %s %s, after %d ms at server %d\n"
+              .formatted(
+                  at,
+                  one.connection().kind(),
+                  one.outcome(),
+                  (one.failedNanos() - one.openedNanos()) / TrafficLoop.MILLISECOND,
+                  one.server()));
+    }
+    return sums;
   }
 
   private void stopTraffic() {
