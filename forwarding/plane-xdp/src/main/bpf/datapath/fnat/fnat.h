@@ -57,8 +57,10 @@ __noinline int fnat_track_server_close(struct local_port *lport)
 		return 0;
 	if (hdrs->event == EV_FIN || hdrs->event == EV_RST)
 		lport_on_server_close(lport);
-	if (hdrs->event == EV_SYN && lport_either_closed(lport))
+	if (hdrs->event == EV_SYN && lport_either_closed(lport)) {
 		synproxy_reopen(lport, synproxy_port_of(lport));
+		lport_on_server_reopen(lport);
+	}
 	return 0;
 }
 

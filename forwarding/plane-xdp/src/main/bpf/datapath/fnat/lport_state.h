@@ -264,6 +264,15 @@ static __always_inline void lport_on_server_close(struct local_port *lport)
 }
 
 /*
+ * Forgets the server's close at its SYN-ACK, whose SYN may have passed another director. A repeated SYN would otherwise
+ * start the port over, with other offsets than the client has.
+ */
+static __always_inline void lport_on_server_reopen(struct local_port *lport)
+{
+	lport->close_info &= ~CLOSED_BY_SERVER;
+}
+
+/*
  * Enters OPEN when the server has accepted the SYN proxy's SYN. That SYN-ACK does not pass through lport_admit_reply().
  */
 static __always_inline void lport_on_synproxy_accepted(struct local_port *lport)
