@@ -445,9 +445,9 @@ public final class VrrpController {
     return impairments;
   }
 
-  /** Returns whether any instance has an address that this director cannot forward. */
-  public boolean isAnyIneligible() {
-    return !holds.unforwardedAddresses().isEmpty();
+  /** Returns the addresses that this director cannot forward, as far as VRRP is told. */
+  public Set<InetAddress> unforwardedAddresses() {
+    return holds.unforwardedAddresses().keySet();
   }
 
   /**
@@ -468,7 +468,7 @@ public final class VrrpController {
   public List<Problem> problems() {
     List<Problem> all = new ArrayList<>();
     for (Instance instance :
-        (loader.isOpen() || !loader.isWanted()) && isAnyIneligible()
+        (loader.isOpen() || !loader.isWanted()) && !unforwardedAddresses().isEmpty()
             ? all()
             : List.<Instance>of()) {
       InetAddress address = findUnforwardedAddress(instance);

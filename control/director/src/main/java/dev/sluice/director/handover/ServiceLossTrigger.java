@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +25,11 @@ import org.jspecify.annotations.Nullable;
  * StepDownPolicy} owns it and calls it on the core thread.
  */
 final class ServiceLossTrigger {
-  private final ConditionTimer timer = new ConditionTimer();
+  /** When the grace period ends, for each address that cannot be forwarded. */
+  private final Map<InetAddress, Long> graceEndsAt = new HashMap<>();
+
+  private boolean quorumLost;
+  private long nowNanos;
   private boolean due;
 
   /**
@@ -46,9 +51,19 @@ final class ServiceLossTrigger {
     }
   }
 
-  void update(boolean proved, boolean cannotForward, ClockReading now) {
-    timer.update(
-        proved || cannotForward, now.nanos() + (proved ? 0 : StepDownPolicy.GRACE_PERIOD_NANOS));
+  void update(
+      boolean quorumLost,
+      Set<InetAddress> unforwarded,
+      Predicate<InetAddress> isProved,
+      ClockReading now) {
+    this.quorumLost = quorumLost;
+    nowNanos = now.nanos();
+    graceEndsAt.keySet().retainAll(unforwarded);
+    for (InetAddress address : unforwarded) {
+      graceEndsAt.computeIfAbsent(
+          address,
+          _ -> nowNanos + (isProved.test(address) ? 0 : StepDownPolicy.GRACE_PERIOD_NANOS));
+    }
   }
 
   /**
@@ -78,12 +93,18 @@ final class ServiceLossTrigger {
 
   /** Returns whether the fault exists, even if it is still within its grace period. */
   boolean isPresent() {
-    return timer.isRunning();
+    return quorumLost || !graceEndsAt.isEmpty();
   }
 
   /** Returns whether the fault has outlasted its grace period. */
   boolean hasPersisted(ClockReading now) {
-    return timer.hasExpired(now);
+    return quorumLost || graceEndsAt.values().stream().anyMatch(end -> now.nanos() >= end);
+  }
+
+  /** Returns whether a forwarding fault of this group has outlasted its grace period. */
+  boolean hasPersisted(VrrpFailoverGroup group) {
+    return group.addresses().stream()
+        .anyMatch(address -> nowNanos >= graceEndsAt.getOrDefault(address, ClockReading.NEVER));
   }
 
   /** Returns whether this reason counts in the current attempt. */

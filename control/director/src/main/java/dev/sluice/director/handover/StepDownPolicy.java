@@ -79,16 +79,15 @@ final class StepDownPolicy {
    */
   void update(ClockReading now) {
     boolean quorumLost = context.instances().quorums().hasPeerWithQuorum();
-    boolean cannotForward = context.instances().isAnyIneligible();
+    Set<InetAddress> unforwarded = context.instances().unforwardedAddresses();
     boolean forwardingFault = !context.readiness().unforwardedAddresses().isEmpty();
-    serviceLoss.update(
-        quorumLost || (cannotForward && context.readiness().hasProvedFault()), cannotForward, now);
+    serviceLoss.update(quorumLost, unforwarded, context.readiness()::hasProvedFault, now);
     comparison.update(
         forwardingFault,
         context.revisions().wasFoundOutdated(),
         context.instances().impairments().isAnyLasting(),
         now);
-    deadGateway.update(cannotForward, now);
+    deadGateway.update(!unforwarded.isEmpty(), now);
     healedSplit.update(now);
     if (!serviceLoss.isPresent()) {
       blindResign.resetBackoff();
@@ -302,7 +301,7 @@ final class StepDownPolicy {
    */
   private @Nullable Peer healthyBackup(VrrpFailoverGroup group) {
     QuorumTracker quorums = context.instances().quorums();
-    boolean ineligible = isIneligible(group);
+    boolean ineligible = isIneligible(group) && serviceLoss.hasPersisted(group);
     Peer backup =
         serviceLoss.isDue() && (ineligible || quorums.hasPeerWithQuorum())
             ? context.forwardingSuccessor(group)

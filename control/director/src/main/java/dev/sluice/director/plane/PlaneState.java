@@ -195,9 +195,9 @@ public final class PlaneState {
     }
   }
 
-  /** Returns whether a comparison with a peer has proved any fault. */
-  public boolean hasPathFault() {
-    return !networkFaults.isEmpty() || !pathFaults.isEmpty();
+  /** Returns the services that have a proved fault of their own. */
+  public Set<VirtualServer.Key> servicesWithPathFault() {
+    return pathFaults.keySet();
   }
 
   /** Returns the proved faults of the VIPs' networks, which also concern VIPs without services. */
@@ -258,7 +258,8 @@ public final class PlaneState {
         && faults.isEmpty()
         && refusedInterfaces.isEmpty()
         && !hasFatalHostFault
-        && !hasPathFault();
+        && networkFaults.isEmpty()
+        && pathFaults.isEmpty();
   }
 
   /**

@@ -448,9 +448,11 @@ public final class ReadinessEvaluator {
     return ineligible;
   }
 
-  /** Returns whether a comparison with a peer has proved a fault, which needs no grace period. */
-  public boolean hasProvedFault() {
-    return plane.hasPathFault();
+  /** Returns whether a comparison with a peer has proved a fault of this address. */
+  public boolean hasProvedFault(InetAddress address) {
+    VipServiceFinder finder = finder();
+    return plane.networkFaults().containsKey(address)
+        || plane.servicesWithPathFault().stream().anyMatch(s -> finder.belongsTo(s, address));
   }
 
   /** Returns whether any peer reports what it can forward. */
