@@ -106,9 +106,11 @@ public final class PathProbeSender {
       } else if (asked.isEmpty() && chooses && !device.isEmpty()) {
         asked.addAll(knownNeighbors(netlink, link, ipv6, vips));
       }
+      // An IPv4 route can have an IPv6 gateway (RFC 8950).
+      boolean solicits = !asked.stream().allMatch(Inet4Address.class::isInstance);
       var solicitor =
-          ipv6 ? new ProbeSourceSelector(own, vips).solicitor(link, netlink.links()) : null;
-      if (asked.isEmpty() || (ipv6 && solicitor == null)) {
+          solicits ? new ProbeSourceSelector(own, vips).solicitor(link, netlink.links()) : null;
+      if (asked.isEmpty() || (solicits && solicitor == null)) {
         return Result.unknown(task.probe(), List.of());
       }
       Set<InetAddress> answered =
