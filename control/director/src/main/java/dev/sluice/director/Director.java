@@ -187,7 +187,7 @@ public final class Director {
       }
       case DirectorInput.PathsProbed probed -> parts.paths().on(probed);
       case DirectorInput.Clients clients -> {
-        parts.paths().on(clients);
+        parts.paths().on(clients, now);
         parts.garpRefresher().on(clients);
       }
       case DirectorInput.Redispatched redispatched -> parts.redispatches().on(redispatched, now);

@@ -1,6 +1,7 @@
 package dev.sluice.director.election;
 
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import dev.sluice.director.address.VipOwnershipTable;
@@ -106,20 +107,24 @@ public final class QuorumTracker {
     this.peers = peers;
   }
 
-  /**
-   * Collects the addresses of the instances with {@code track_quorum}. An instance with priority
-   * 255 is skipped, because the address owner must be MASTER (RFC 9568 6.4.1).
-   */
   public void configure(Configuration configuration) {
     trackedAddresses = new LinkedHashSet<>();
     for (VrrpInstance instance : configuration.vrrpInstances()) {
-      if (instance.election().trackQuorum() && instance.election().priority() != 255) {
-        Stream.of(instance.held().addresses(), instance.held().excludedAddresses())
-            .flatMap(List::stream)
-            .forEach(address -> trackedAddresses.add(address.address()));
-      }
+      trackedAddresses(instance).forEach(vip -> trackedAddresses.add(vip.address()));
     }
     updateNeeded = true;
+  }
+
+  /**
+   * Returns the addresses of an instance with {@code track_quorum}. An instance with priority 255
+   * has none, because the address owner must be MASTER (RFC 9568 6.4.1).
+   */
+  public static List<VirtualAddress> trackedAddresses(VrrpInstance instance) {
+    return instance.election().trackQuorum() && instance.election().priority() != 255
+        ? Stream.concat(
+                instance.held().addresses().stream(), instance.held().excludedAddresses().stream())
+            .toList()
+        : List.of();
   }
 
   /** Schedules an update, so that the timers advance. The director calls this once a second. */

@@ -84,19 +84,39 @@ final class NeighborWatch {
       // A VIP answers only the director that does not have it.
       List<InetAddress> hosts =
           result.addresses().stream().filter(a -> !scope.isVirtual(a)).toList();
-      var kept = new Result(result.probe(), result.outcome(), hosts);
-      if (!hosts.isEmpty() && result.outcome() == Outcome.PASSED) {
-        answering.putIfAbsent(result.probe(), kept);
-      } else if (!hosts.isEmpty() && result.outcome() == Outcome.FAILED) {
+      Result kept = withBaseline(new Result(result.probe(), result.outcome(), hosts));
+      if (!hosts.isEmpty() && kept.outcome() == Outcome.PASSED) {
+        answering.merge(kept.probe(), kept, (old, next) -> isRouted(next.probe()) ? next : old);
+      } else if (!hosts.isEmpty() && kept.outcome() == Outcome.FAILED) {
         failures.add(kept);
       }
     }
     return failures;
   }
 
+  /**
+   * Discards the failure of a gateway that has never answered, such as a static neighbor entry. No
+   * peer can show that it should answer, because each director asks its own.
+   */
+  Result withBaseline(Result result) {
+    Result before = answering.get(result.probe());
+    return result.outcome() == Outcome.FAILED
+            && isRouted(result.probe())
+            && (before == null || !before.addresses().equals(result.addresses()))
+        ? Result.unknown(result.probe(), List.of())
+        : result;
+  }
+
+  private boolean isRouted(PathProbe probe) {
+    Network network = scope.networkOf(probe.subject().address());
+    return probe.kind() == PathProbe.Kind.NEIGHBORS && network != null && network.isRouted();
+  }
+
   /** Lets the next probe choose other neighbors, because these do not answer the peer either. */
   void forget(PathProbe probe) {
-    answering.remove(probe);
+    if (!isRouted(probe)) {
+      answering.remove(probe);
+    }
   }
 
   /** Returns who answers in the networks that the adverts do not test. */

@@ -11,6 +11,7 @@ import dev.sluice.director.cluster.PeerTracker;
 import dev.sluice.director.path.ProbeTrial.Stage;
 import dev.sluice.director.plane.PlaneState;
 import dev.sluice.director.port.ClockReading;
+import dev.sluice.director.port.DirectorEffect.ProbePaths;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.port.EffectOutbox;
 import dev.sluice.linux.Diagnosis;
@@ -24,13 +25,11 @@ import dev.sluice.sync.PathReport.Round;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import java.net.InetAddress;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +41,9 @@ public final class PathComparison {
   /** A later report may describe another state of the network than this director's probes. */
   private static final long ROUND_TIMEOUT_NANOS = 3 * ClockReading.SECOND / 2;
 
+  /** If a round takes longer, the two directors may not have listened at the same time. */
+  private static final long OVERLAP_NANOS = 2 * ProbePaths.DURATION.toNanos();
+
   private final ServiceCatalog catalog;
   private final PlaneState plane;
   private final PeerTracker peers;
@@ -50,6 +52,7 @@ public final class PathComparison {
   private final PathSuspects suspects;
   private final PathProber prober;
   private final NeighborWatch neighbors;
+  private final Witnesses witnesses;
   private final Map<PathProbe, ProbeTrial> trials = new LinkedHashMap<>();
 
   /** When the services lost their last server, while their refusals may still be held back. */
@@ -60,12 +63,11 @@ public final class PathComparison {
 
   private @Nullable OwnRound round;
 
-  /** Chooses the peer to ask. It advances when that peer is no help. */
-  private int turn;
-
-  private String lastAsked = "";
-
-  private record OwnRound(Round request, PathProber.Run run, long deadline) {}
+  private record OwnRound(Round request, List<ProbeTrial> trials, PathProber.Run run, long began) {
+    long deadline() {
+      return began + ROUND_TIMEOUT_NANOS;
+    }
+  }
 
   /**
    * Creates the comparison, which does nothing without a {@code cluster} block.
@@ -87,15 +89,22 @@ public final class PathComparison {
     suspects = new PathSuspects(addresses, scope);
     prober = new PathProber(catalog, scope, seed, out);
     neighbors = new NeighborWatch(scope, prober);
+    witnesses = new Witnesses(scope, peers);
   }
 
   public void configure(Configuration next) {
     scope.configure(next);
     neighbors.reset();
+    witnesses.reset(probe -> trials.get(probe) instanceof ProbeTrial t && t.stage == Stage.FAULT);
   }
 
-  public void on(DirectorInput.Clients clients) {
+  public void on(DirectorInput.Clients clients, ClockReading now) {
     suspects.on(clients);
+    if (trials.values().stream().noneMatch(t -> t.stage == Stage.BASELINE)) {
+      witnesses
+          .takeBaselines(suspects.forwarding().filter(p -> !trials.containsKey(p)), now.nanos())
+          .forEach(trial -> trials.put(trial.probe, trial));
+    }
   }
 
   public void on(ProbeReport report) {
@@ -119,7 +128,7 @@ public final class PathComparison {
   /** Watches the networks. The director calls this once a second. */
   public void tick() {
     List<PathScope.Network> networks = suspects.takeNetworks(neighbors::knowsNeighbors);
-    if (!witnesses().isEmpty()) {
+    if (witnesses.exist()) {
       neighbors.tick(networks.stream(), peers.electionPeers());
     }
   }
@@ -155,14 +164,15 @@ public final class PathComparison {
   }
 
   private void suspect(PathProbe probe, List<InetAddress> addresses, long now) {
-    if (!trials.containsKey(probe) && !witnesses().isEmpty()) {
+    ProbeTrial trial = trials.get(probe);
+    if ((trial == null || trial.stage == Stage.BASELINE) && !witnesses.of(probe).isEmpty()) {
       trials.put(probe, new ProbeTrial(probe, addresses, now));
     }
   }
 
   private boolean isOver(ProbeTrial trial, long now) {
     List<InetAddress> vips = suspects.vipsOf(trial.probe);
-    boolean disproved = suspects.isDisproved(trial.probe);
+    boolean disproved = trial.stage != Stage.BASELINE && suspects.isDisproved(trial.probe);
     if (disproved) {
       trial.onPassed(now);
     }
@@ -178,87 +188,62 @@ public final class PathComparison {
         .anyMatch(p -> PeerServingAbility.of(p.summary(), vips).canForward());
   }
 
-  /**
-   * Returns the names of the peers that can be asked. This site and the others take turns, because
-   * a fault may hit a whole site.
-   */
-  private List<String> witnesses() {
-    List<String> near = new ArrayList<>();
-    List<String> far = new ArrayList<>();
-    List<Peer> ofSite = peers.electionPeers();
-    for (Peer peer : scope.name() == null ? List.<Peer>of() : peers.all()) {
-      if (peer.summary() != null && peer.summary().paths() != null) {
-        (ofSite.contains(peer) ? near : far).add(peer.summary().name());
-      }
-    }
-    for (int i = 0; i < far.size(); i++) {
-      near.add(Math.min(2 * i + 1, near.size()), far.get(i));
-    }
-    return near;
-  }
-
+  /** Asks the peer that the most urgent trial needs, also for the other trials that need it. */
   private void startRound(long now) {
     List<ProbeTrial> due =
-        trials.values().stream()
-            .filter(t ->
-                t.stage == Stage.COMPARING
-                    || (t.stage == Stage.FAULT && t.askedNanos <= now - ClockReading.SECOND))
-            .sorted(
-                Comparator.<ProbeTrial, Boolean>comparing(t -> !t.hasEvidence())
-                    .thenComparingLong(t -> t.askedNanos))
-            .limit(PathProbe.MAX_PROBES)
-            .toList();
+        trials.values().stream().filter(t -> t.isDue(now)).sorted(ProbeTrial.URGENCY).toList();
     if (due.isEmpty()) {
       return;
     }
-    // Without a peer, a fault can still end.
-    List<String> names = witnesses();
-    String asked = names.isEmpty() ? "" : names.get(turn % names.size());
-    if (!asked.equals(lastAsked)) {
-      trials.values().forEach(ProbeTrial::onPeerLost);
-    }
-    lastAsked = asked;
-    due.forEach(trial -> trial.askedNanos = now);
-    PathProber.Run run = prober.ask(due.stream().map(ProbeTrial::here).toList());
-    var request = new Round(run.id, asked, due.stream().map(ProbeTrial::there).toList());
-    round = new OwnRound(request, run, now + ROUND_TIMEOUT_NANOS);
+    String peer = peerFor(due.getFirst());
+    List<ProbeTrial> chosen =
+        due.stream().filter(t -> peerFor(t).equals(peer)).limit(PathProbe.MAX_PROBES).toList();
+    chosen.forEach(trial -> trial.onAsked(peer, now));
+    PathProber.Run run = prober.ask(chosen.stream().map(ProbeTrial::here).toList());
+    var request = new Round(run.id, peer, chosen.stream().map(ProbeTrial::there).toList());
+    round = new OwnRound(request, chosen, run, now);
+  }
+
+  private String peerFor(ProbeTrial trial) {
+    return trial.choose(witnesses.of(trial.probe));
   }
 
   private void finishRound(OwnRound own, long now) {
-    List<Result> local = own.run.results();
-    Round answer = now < own.deadline ? answerTo(own.request) : null;
-    if (now < own.deadline && (local == null || answer == null)) {
+    List<Result> results = own.run.results();
+    Round answer = now < own.deadline() && results != null ? answerTo(own.request) : null;
+    if (now < own.deadline() && answer == null) {
       return;
     }
     round = null;
-    boolean helpless = answer == null;
-    if (helpless) {
-      trials.values().forEach(ProbeTrial::onPeerLost);
-    }
-    int peerCount = witnesses().size();
-    for (Result result : Objects.requireNonNullElse(local, List.<Result>of())) {
-      ProbeTrial trial = trials.get(result.probe());
-      Result remote = resultIn(answer, result.probe());
-      helpless |=
-          trial != null
-              && trial.onRound(
-                  withPeersChecks(result, answer), remote, own.request.director(), peerCount, now);
-      if (answer != null
-          && result.outcome() != Outcome.PASSED
-          && remote.outcome() != Outcome.PASSED) {
-        neighbors.forget(result.probe());
+    for (ProbeTrial trial : own.trials) {
+      PathProbe probe = trial.probe;
+      if (results == null) {
+        trial.onTimeout();
+        continue;
       }
-    }
-    if (helpless && trials.values().stream().noneMatch(ProbeTrial::hasEvidence)) {
-      turn = (turn + 1) % Math.max(1, peerCount);
+      Result local = neighbors.withBaseline(resultIn(results, probe));
+      Result remote = answer == null ? null : resultIn(answer.results(), probe);
+      if (answer != null && remote != null && probe.kind() == Kind.FORWARDING) {
+        if (remote.outcome() == Outcome.PASSED) {
+          witnesses.onForwarded(probe, own.request.director());
+        } else if (local.outcome() == Outcome.FAILED && now - own.began >= OVERLAP_NANOS) {
+          remote = null;
+        }
+        local = withPeersChecks(local, answer);
+      }
+      trial.onRound(local, remote, witnesses.of(probe).size(), now);
+      if (remote != null
+          && local.outcome() != Outcome.PASSED
+          && remote.outcome() != Outcome.PASSED) {
+        neighbors.forget(probe);
+      }
     }
   }
 
   /** This director's SYNs have the peer's address, so they fail if the servers reject that. */
-  private static Result withPeersChecks(Result local, @Nullable Round answer) {
+  private static Result withPeersChecks(Result local, Round answer) {
     var checks = new PathProbe(Kind.CHECKS, local.probe().subject());
-    return local.probe().kind() == Kind.FORWARDING
-            && resultIn(answer, checks).outcome() == Outcome.FAILED
+    return resultIn(answer.results(), checks).outcome() == Outcome.FAILED
         ? new Result(local.probe(), Outcome.FAILED, local.addresses())
         : local;
   }
@@ -271,9 +256,8 @@ public final class PathComparison {
         .orElse(null);
   }
 
-  private static Result resultIn(@Nullable Round answer, PathProbe probe) {
-    return Stream.ofNullable(answer)
-        .flatMap(round -> round.results().stream())
+  private static Result resultIn(List<Result> results, PathProbe probe) {
+    return results.stream()
         .filter(result -> result.probe().equals(probe))
         .findFirst()
         .orElse(Result.unknown(probe, List.of()));
@@ -315,7 +299,7 @@ public final class PathComparison {
             .filter(service -> suspects.isServerless(service) && suspects.isServedHere(service))
             .map(service -> new PathProbe(Kind.CHECKS, service))
             .anyMatch(probe -> !suspects.vipsOf(probe).isEmpty() && !isResting(probe))
-        && !witnesses().isEmpty();
+        && witnesses.exist();
   }
 
   private boolean isResting(PathProbe probe) {
@@ -343,6 +327,6 @@ public final class PathComparison {
   public long nextDeadline() {
     return serverlessSince.values().stream()
         .map(since -> since + ProbeTrial.MAX_COMPARISON_NANOS)
-        .reduce(round == null ? ClockReading.NEVER : round.deadline, Math::min);
+        .reduce(round == null ? ClockReading.NEVER : round.deadline(), Math::min);
   }
 }

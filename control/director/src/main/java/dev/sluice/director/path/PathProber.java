@@ -128,7 +128,7 @@ final class PathProber {
   /** Directors with the same servers choose the same ones, and others in each round. */
   private static List<Real> sample(List<Real> servers, long round) {
     List<Real> sorted =
-        servers.stream().sorted(Comparator.comparing(r -> r.key().toString())).toList();
+        servers.stream().sorted(Comparator.comparingInt(r -> r.key().hashCode())).toList();
     int count = Math.min(PathProbe.MAX_TARGETS, sorted.size());
     List<Real> chosen = new ArrayList<>();
     for (int i = 0; i < count; i++) {

@@ -1,10 +1,12 @@
 package dev.sluice.director.path;
 
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.global.Cluster;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.director.election.QuorumTracker;
 import dev.sluice.director.plan.VipOwnerIndex;
 import dev.sluice.lvs.symptom.PathProbe;
 import java.net.Inet4Address;
@@ -17,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The VIPs that a failed probe may move, and their networks, as the configuration has them. */
@@ -34,6 +35,11 @@ final class PathScope {
     @Override
     public int hashCode() {
       return vips.getFirst().hashCode();
+    }
+
+    /** Returns whether each director asks its own gateway, instead of the same neighbors. */
+    boolean isRouted() {
+      return device.isEmpty();
     }
 
     PathProbe probe() {
@@ -55,17 +61,11 @@ final class PathScope {
     Map<Link, List<InetAddress>> vips = new LinkedHashMap<>();
     Set<Link> untested = new HashSet<>();
     for (VrrpInstance instance : cluster == null ? List.<VrrpInstance>of() : next.vrrpInstances()) {
-      // The address owner must be MASTER (RFC 9568 6.4.1).
-      if (instance.election().trackQuorum() && instance.election().priority() != 255) {
-        String own = Objects.requireNonNullElse(instance.interfaceName(), "");
-        Stream.concat(
-                instance.held().addresses().stream(), instance.held().excludedAddresses().stream())
-            .forEach(vip -> {
-              Link link = add(vips, Objects.requireNonNullElse(vip.device(), own), vip.address());
-              if (!link.device.equals(own)) {
-                untested.add(link);
-              }
-            });
+      for (VirtualAddress vip : QuorumTracker.trackedAddresses(instance)) {
+        Link link = add(vips, instance.interfaceOf(vip), vip.address());
+        if (!link.device.equals(Objects.requireNonNullElse(instance.interfaceName(), ""))) {
+          untested.add(link);
+        }
       }
     }
     if (cluster != null && next.announce() != null) {

@@ -74,6 +74,14 @@ final class PathSuspects {
     return probes;
   }
 
+  /** Returns the probes of forwarding whose services have just served a client. */
+  Stream<PathProbe> forwarding() {
+    return served.stream()
+        .filter(service -> networksOf(service).findAny().isPresent())
+        .flatMap(PathSuspects::probesOf)
+        .filter(probe -> probe.kind() == Kind.FORWARDING);
+  }
+
   boolean isServedHere(VirtualServer.Key service) {
     return addresses.serving(service).isHere();
   }
@@ -85,15 +93,15 @@ final class PathSuspects {
   }
 
   /**
-   * Returns the networks whose clients have just vanished, and those without adverts. Of these, a
-   * busy one is probed only until the peers can be told whom to ask.
+   * Returns the networks whose clients have just vanished, and those without adverts. A busy one is
+   * probed only until a neighbor has answered, for the peers to ask or as a baseline.
    */
   List<Network> takeNetworks(Predicate<Network> knowsNeighbors) {
     List<Network> networks =
         scope.networks().stream()
             .filter(n ->
                 servedNetworks.contains(n)
-                    ? n.untested() && !knowsNeighbors.test(n)
+                    ? (n.untested() || n.isRouted()) && !knowsNeighbors.test(n)
                     : n.untested() || deserted.contains(n))
             .toList();
     deserted.clear();

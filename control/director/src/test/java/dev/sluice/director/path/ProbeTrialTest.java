@@ -26,7 +26,7 @@ class ProbeTrialTest {
     for (int i = 0; i < rounds; i++) {
       now += ClockReading.SECOND;
       var remote = new Result(CHECKS, there, there == PASSED ? SERVER : List.of());
-      boolean _ = trial.onRound(new Result(CHECKS, here, List.of()), remote, "lb2", 1, now);
+      trial.onRound(new Result(CHECKS, here, List.of()), remote, 1, now);
     }
     return trial.stage;
   }
@@ -44,6 +44,13 @@ class ProbeTrialTest {
   void aFaultOutlastsASilentPeer() {
     assertThat(after(3, FAILED, PASSED)).isEqualTo(Stage.FAULT);
     assertThat(after(60, FAILED, UNKNOWN)).isEqualTo(Stage.FAULT);
+  }
+
+  @Test
+  void aFaultEndsWhenNoCheckHasRunForTwentySeconds() {
+    assertThat(after(3, FAILED, PASSED)).isEqualTo(Stage.FAULT);
+    assertThat(after(20, UNKNOWN, PASSED)).isEqualTo(Stage.FAULT);
+    assertThat(after(1, UNKNOWN, PASSED)).isEqualTo(Stage.OVER);
   }
 
   @Test
