@@ -112,11 +112,16 @@ public final class PathInvariant extends AbstractChecker implements SimulationWa
               || !hadPathFault(host, EARLIEST_RETURN_NANOS),
           host + " returns too early");
       left[host.index()] |= host.index() == 0 && isOverdue(host);
-    } else if (!hasHad(Kind.BLIND) && !hasHad(Kind.SERVER_DIES) && !hasHad(Kind.POWER_CUT)) {
+    } else if (!wasBlind(host) && !hasHad(Kind.SERVER_DIES) && !hasHad(Kind.POWER_CUT)) {
       require(host.announced().containsKey(vip), host + " withdraws its route");
       require(
           serves(host) || mayLeave(host), host + " lowers its route without a fault of its own");
     }
+  }
+
+  /** A director without any healthy server withdraws its route, whatever the probes say. */
+  private boolean wasBlind(SimulatedHost host) {
+    return scenario.any(0, world.now(), fault -> fault.is(Kind.BLIND, host.index()));
   }
 
   private boolean mayLeave(SimulatedHost host) {

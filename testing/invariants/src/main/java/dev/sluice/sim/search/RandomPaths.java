@@ -84,12 +84,8 @@ final class RandomPaths {
     }
   }
 
-  /** A router that loses a director withdraws its route, which needs no probe. */
   private static Kind pathFault(ScenarioDraft draft) {
-    return draft.oneOf(
-        draft.layout.usesVrrp()
-            ? List.of(Kind.SOURCE_FILTER, Kind.BLIND, Kind.UPLINK)
-            : List.of(Kind.SOURCE_FILTER, Kind.BLIND));
+    return draft.oneOf(List.of(Kind.SOURCE_FILTER, Kind.BLIND, Kind.UPLINK));
   }
 
   private static void breakPath(

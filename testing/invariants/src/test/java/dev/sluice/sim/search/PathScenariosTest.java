@@ -41,6 +41,12 @@ class PathScenariosTest {
   }
 
   @Test
+  void aDirectorWithAnnouncedVipsThatLosesItsGatewayTakesTheLastClass() {
+    assertThat(play(layout(ClusterLayout.Kind.ANNOUNCE), Fault.of(Kind.UPLINK, 0, 20, 40)))
+        .containsSubsequence("a: the address is last", "a: the address is up");
+  }
+
+  @Test
   void aDirectorThatHasLeftStillTakesOverFromADeadMaster() {
     assertThat(play(PAIR, FILTER, Fault.of(Kind.POWER_CUT, 1, 30, 70)))
         .containsSubsequence(
