@@ -95,7 +95,7 @@ public final class PathComparison {
   public void configure(Configuration next) {
     scope.configure(next);
     neighbors.reset();
-    witnesses.reset(probe -> trials.get(probe) instanceof ProbeTrial t && t.stage == Stage.FAULT);
+    witnesses.reset(probe -> isIn(Stage.FAULT, probe));
   }
 
   public void on(DirectorInput.Clients clients, ClockReading now) {
@@ -298,13 +298,13 @@ public final class PathComparison {
     return serverlessSince.keySet().stream()
             .filter(service -> suspects.isServerless(service) && suspects.isServedHere(service))
             .map(service -> new PathProbe(Kind.CHECKS, service))
-            .anyMatch(probe -> !suspects.vipsOf(probe).isEmpty() && !isResting(probe))
+            .anyMatch(probe -> !suspects.vipsOf(probe).isEmpty() && !isIn(Stage.RESTING, probe))
         && witnesses.exist();
   }
 
-  private boolean isResting(PathProbe probe) {
+  private boolean isIn(Stage stage, PathProbe probe) {
     ProbeTrial trial = trials.get(probe);
-    return trial != null && trial.stage == Stage.RESTING;
+    return trial != null && trial.stage == stage;
   }
 
   /** Returns the report for the peers, or null without a {@code cluster} block. */
