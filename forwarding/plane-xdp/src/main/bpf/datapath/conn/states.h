@@ -379,7 +379,7 @@ __noinline int conn_note_transition(struct conn *conn, __u32 meta, __u32 next, _
 						       (event == EV_SYN && side != SIDE_SERVER ? RENEW_FOR_SYN : 0));
 		if (from >= PROGRESS_CLOSING && to < PROGRESS_OPEN && side != SIDE_SERVER)
 			stats_count_connection(meta & REAL_MASK);
-	} else if (from < PROGRESS_OPEN && to == PROGRESS_OPEN) {
+	} else if (from < PROGRESS_OPEN && to >= PROGRESS_OPEN && to != PROGRESS_RESET) {
 		/* As stats_count_handshake(), for whose call the stack has no room here. */
 		stats_add_for_service_inline(service_idx, VERDICT_FORWARDED, 1);
 	} else if (from >= PROGRESS_CLOSING && to < from && stamps_are_kept()) {

@@ -264,11 +264,16 @@ static __always_inline void lport_on_server_close(struct local_port *lport)
 }
 
 /*
- * Forgets the server's close at its SYN-ACK, whose SYN may have passed another director. A repeated SYN would otherwise
- * start the port over, with other offsets than the client has.
+ * Records that the server has accepted a new SYN with the acknowledgment `ack`. That SYN may have passed another
+ * director, and its retransmission must not start the port over, so the server's close is forgotten.
+ *
+ * The client's close shows that the SYN proxy has not opened the new connection. If it was missed, the old stream's
+ * end is set just below the new SYN, so that no acknowledgment of the new connection matches it.
  */
-static __always_inline void lport_on_server_reopen(struct local_port *lport)
+static __always_inline void lport_on_server_reopen(struct local_port *lport, __u32 ack, __u32 now)
 {
+	if (!lport_client_closed(lport))
+		lport_on_client_close(lport, ack - 3, now);
 	lport->close_info &= ~CLOSED_BY_SERVER;
 }
 

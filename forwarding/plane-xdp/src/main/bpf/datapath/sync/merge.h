@@ -88,8 +88,6 @@ static __always_inline int merge_by_time(__u32 state, __s32 newer_by,
 	if (state_progress(copy->state) >= state_progress(state) ||
 	    state_progress(state) < PROGRESS_OPEN || !state_has_ends(state))
 		return newer_by + tolerance >= 0 ? MERGE_JOIN : MERGE_KEEP;
-	if (copy_is_handshake(copy) && state_is_active(state))
-		return MERGE_KEEP;
 	tolerance = handover || copy->kind == MIGRATED_RECORDED ? config.half_second / 5 : 0;
 	return newer_by >= tolerance ? MERGE_REPLACE : MERGE_KEEP;
 }
@@ -150,8 +148,13 @@ __noinline int merge_decide(struct conn *conn, struct migrated_conn *copy, __u32
 			return same && state_is_half_open(state) ? MERGE_JOIN : MERGE_KEEP;
 		if (conn_is_orphan(state, last_seen, now))
 			return same && copy_is_handshake(copy) && stamp ? MERGE_KEEP : MERGE_REPLACE;
-		return same && stamp && copy->stamp ? merge_same_conn(state, newer_by, copy->state)
-						    : merge_by_time(state, newer_by, copy, same);
+		if (stamp && copy->stamp)
+			return same ? merge_same_conn(state, newer_by, copy->state)
+				    : merge_by_time(state, newer_by, copy, same);
+		/* Without a stamp, nothing proves a handshake. */
+		return state_is_established(state) && state_progress(copy->state) < PROGRESS_OPEN
+			       ? MERGE_KEEP
+			       : merge_by_time(state, newer_by, copy, same);
 	}
 	if (same && state_is_template(state))
 		return MERGE_JOIN;

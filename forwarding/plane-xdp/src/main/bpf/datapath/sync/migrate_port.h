@@ -306,10 +306,11 @@ __noinline int migrate_conn_with_lport(struct migrated_port *port_copy)
 		conn_unlock(lock);
 		return result == INSERT_NEEDLESS ? OUTCOME_INSERTED : OUTCOME_CONTENDED;
 	}
-	if (result != INSERT_FAILED)
+	if (result != INSERT_FAILED) {
 		outcome = migrate_insert_lport(&flow, port_copy);
-	if (outcome != OUTCOME_INSERTED)
-		migrate_delete_conn(&flow);
+		if (outcome != OUTCOME_INSERTED)
+			migrate_delete_conn(&flow);
+	}
 	conn_unlock(lock);
 	nat_hint_store(&flow, port_copy->conn.real_idx);
 	if (result == INSERT_RECYCLED)

@@ -58,12 +58,7 @@ __noinline int synproxy_is_server_response(CTX_TYPE *ctx, struct local_port *lpo
 	/* A connection that has reopened the port begins above the stream that the client has closed. */
 	if (!synproxy_accepts_other_syn(lport, proxy, tcp))
 		return !lport_either_closed(lport) || lport->close_info + 1 - bpf_ntohl(tcp->ack_seq) <= 0xffff;
-	/*
-	 * The old stream's end is set just below the new SYN, so that no acknowledgment of the new connection matches
-	 * it.
-	 */
-	if (!lport_either_closed(lport))
-		lport_on_client_close(lport, bpf_ntohl(tcp->ack_seq) - 3, clock_now());
+	lport_on_server_reopen(lport, bpf_ntohl(tcp->ack_seq), clock_now());
 	return 0;
 }
 

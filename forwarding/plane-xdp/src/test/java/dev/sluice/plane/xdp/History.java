@@ -395,7 +395,8 @@ final class History {
   }
 
   static ClientEnd endOf(SyncedConnection c) {
-    return new ClientEnd(CLIENT_NETWORK + (c.clientLow() & 0xff), c.clientPort());
+    return new ClientEnd(
+        CLIENT_NETWORK + (c.clientLow() & 0xff), c.clientPort(), c.server().service().protocol());
   }
 
   /** Leaves out the sequence numbers, because the planes add random offsets to some. */

@@ -36,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  * for the director's {@code ConnectionSyncPolicy}.
  */
 final class HistoryDaemon implements SyncLinkEnvironment {
+  /** Compares rules for the copies of IPVS and 0.4.0. No rule is free of findings then. */
+  private static final boolean DROPS_STAMPS = Boolean.getBoolean("sluice.histories.unstamped");
+
   final HistoryDirector director;
   final ConnectedReceivers<SyncMessageSink> receivers = new ConnectedReceivers<>(this);
   final ReceivingLink receiver;
@@ -176,8 +179,12 @@ final class HistoryDaemon implements SyncLinkEnvironment {
     return scope.filter(director.plane().connectionStore());
   }
 
+  private static List<SyncedConnection> asReceived(List<SyncedConnection> sent) {
+    return DROPS_STAMPS ? sent.stream().map(RecordRig::withoutStamp).toList() : sent;
+  }
+
   InsertResult insert(List<SyncedConnection> connections) {
-    InsertResult result = store().insert(connections);
+    InsertResult result = store().insert(asReceived(connections));
     // The table is never full, but two ports can have the same slot.
     boolean rejects = result.portConflicts() + result.tableFull() > 0;
     for (SyncedConnection c : connections) {
@@ -239,7 +246,7 @@ final class HistoryDaemon implements SyncLinkEnvironment {
     }
     socket.clear();
     if (!accepted.isEmpty()) {
-      var _ = store().insert(store().insertSyncRecords(accepted, () -> 0));
+      var _ = store().insert(store().insertSyncRecords(asReceived(accepted), () -> 0));
     }
     for (int i = 0; i < accepted.size(); i++) {
       SyncedConnection c = accepted.get(i);

@@ -5,6 +5,7 @@ import static dev.sluice.plane.xdp.HistoryPast.TRANSIT_NANOS;
 
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.lvs.DataPlane.Connection;
+import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.plane.xdp.HistoryPast.ClientEnd;
 import dev.sluice.plane.xdp.HistoryPast.Move;
 import dev.sluice.plane.xdp.HistoryPast.Period;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -101,7 +103,7 @@ final class HistoryJudge {
       report(
           "other flow: %s went to %d instead of %d at %s"
               .formatted(client, server, before.server, now()),
-          events.rivalsOf(new ClientEnd(client, 4000)).isEmpty()
+          events.rivalsOf(new ClientEnd(client, 4000, Protocol.UDP)).isEmpty()
               ? excuseChange(before)
               : Excuse.YOUNG_UDP_FLOW_IN_A_TAKEOVER);
     }
@@ -138,7 +140,9 @@ final class HistoryJudge {
 
   /** Returns why the directors may now have taken one slot for two connections, if they may. */
   @Nullable Excuse excuseConflict(HistoryDirector director) {
-    if (events.splits.stream().anyMatch(split -> director.copiedUpTo < split.to())) {
+    if (events.splits.stream()
+        .anyMatch(
+            split -> split.overlaps(director.copiedUpTo, time.now()) && director.copiedUpTo >= 0)) {
       return Excuse.PORT_AT_BOTH_MASTERS;
     }
     return !flows.isEmpty()
@@ -160,26 +164,28 @@ final class HistoryJudge {
     List<Connection> atB = b.plane().connections(Integer.MAX_VALUE);
     judgeConnections(a, atA);
     judgeConnections(b, atB);
+    judgeAgreement(copies(a), copies(b));
     if (!templates(atA).equals(templates(atB))) {
       report("templates: %s at a, but %s at b".formatted(templates(atA), templates(atB)), null);
     }
   }
 
   private @Nullable Excuse excuseFailure(ModelConnection c) {
-    if (events.cutOffs.stream()
+    if (ModelConnection.WRONG_ANSWER.equals(c.failure)) {
+      return null;
+    } else if (events.cutOffs.stream()
         .anyMatch(m -> (isUnprotected(c, m) || isLostBySecondCrash(c, m)) && c.endedAt > m.at())) {
       return Excuse.LOST_RECORD_BEFORE_A_CRASH;
     } else if (isAnsweredTwice(c)) {
       return Excuse.HANDSHAKE_AT_BOTH_DIRECTORS;
+    } else if (sharesPortInSplit(c)) {
+      return Excuse.PORT_AT_BOTH_MASTERS;
     } else if (events.moves.stream().anyMatch(move -> hasMetPredecessor(c, move))) {
       return Excuse.SEGMENT_BEFORE_ITS_RECORD;
     } else if ((c.server == 0 && isBlocked(c))
         || (Math.min(c.establishedAt, c.endedAt) - c.openedAt > EventQueue.SECOND
             && sharesEntry(c, c.openedAt))) {
       return Excuse.ENTRY_SHARED_BY_MANY_PORTS;
-    }
-    if (sharesPortInSplit(c)) {
-      return Excuse.PORT_AT_BOTH_MASTERS;
     }
     return events.cutOffs.stream().anyMatch(cutOff -> sharesPortAfterCrash(c, cutOff))
         ? Excuse.LOST_RECORD_BEFORE_A_CRASH
@@ -290,8 +296,9 @@ final class HistoryJudge {
 
   private boolean sharesPortInSplit(ModelConnection c) {
     return events.hadConflictInSplit(c.clientEnd(), new Period(c.openedAt, c.endedAt))
-        || (events.splitsWithHandshakeOf(c).findAny().isPresent()
-            && predecessors(c).findAny().isPresent());
+        || events
+            .splitsWithHandshakeOf(c)
+            .anyMatch(split -> predecessors(c).anyMatch(o -> o.lastSentAt > split.from()));
   }
 
   private boolean sharesEntry(ModelConnection c) {
@@ -394,6 +401,46 @@ final class HistoryJudge {
         .filter(entry -> entry.clientPort() == 0)
         .forEach(entry -> servers.put(entry.client().getHostAddress(), serverOf(entry)));
     return servers;
+  }
+
+  /** Returns the TCP and UDP entries as a peer would get them. */
+  private static Map<ClientEnd, SyncedConnection> copies(HistoryDirector director) {
+    director.host.enter();
+    return FullNatTakeoverTest.shared(director.plane().connectionStore()).stream()
+        .filter(c -> !c.state().isTemplate())
+        .collect(Collectors.toMap(History::endOf, c -> c, (_, later) -> later));
+  }
+
+  /** Either director would send the next packet of a live connection in the same form. */
+  private void judgeAgreement(
+      Map<ClientEnd, SyncedConnection> atA, Map<ClientEnd, SyncedConnection> atB) {
+    Set<ClientEnd> open =
+        connections.stream()
+            .filter(c -> c.failure == null && c.ending == Ending.STAYS_OPEN)
+            .map(ModelConnection::clientEnd)
+            .collect(Collectors.toSet());
+    atA.forEach((client, one) -> {
+      SyncedConnection other = atB.get(client);
+      if (other != null
+          && (client.protocol() == Protocol.UDP || open.contains(client))
+          && !translation(one).equals(translation(other))) {
+        report(
+            "disagreement: %s %s has %s at a, but %s at b"
+                .formatted(client.protocol(), client, translation(one), translation(other)),
+            null);
+      }
+    });
+  }
+
+  private static List<?> translation(SyncedConnection c) {
+    return c.detail() instanceof SyncedConnection.LocalPort p
+        ? List.of(
+            c.server().real(),
+            p.address(),
+            p.port(),
+            p.offsets().clientSequence(),
+            p.offsets().replySequence())
+        : List.of(c.server().real());
   }
 
   /** Once all is quiet, exactly the open connections are established, each at its server. */

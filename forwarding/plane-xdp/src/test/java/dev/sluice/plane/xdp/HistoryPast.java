@@ -2,6 +2,7 @@ package dev.sluice.plane.xdp;
 
 import static dev.sluice.plane.xdp.EventQueue.MILLI;
 
+import dev.sluice.config.model.forwarding.Protocol;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -16,7 +17,11 @@ final class HistoryPast {
   /** As in the pairwise test. */
   static final long TRANSIT_NANOS = 200 * MILLI;
 
-  record ClientEnd(String address, int port) {
+  record ClientEnd(String address, int port, Protocol protocol) {
+    ClientEnd(String address, int port) {
+      this(address, port, Protocol.TCP);
+    }
+
     @Override
     public String toString() {
       return address + ":" + port;
@@ -26,7 +31,7 @@ final class HistoryPast {
   /** From this time on, a plane has to serve with the copies that it has. */
   record Move(long at, String plane, long copiedUpTo) {
     boolean lacksCopyOf(long event) {
-      return event > copiedUpTo - TRANSIT_NANOS;
+      return event > copiedUpTo;
     }
   }
 

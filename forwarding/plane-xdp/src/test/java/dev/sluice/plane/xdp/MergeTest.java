@@ -8,6 +8,8 @@ import static dev.sluice.plane.xdp.Frame.SYN;
 import static dev.sluice.plane.xdp.TwoDirectors.insert;
 import static dev.sluice.plane.xdp.TwoDirectors.states;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ConnectionLimits.SynProxy;
@@ -41,6 +43,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -206,6 +209,45 @@ class MergeTest {
   }
 
   @Test
+  void aHandshakeWithoutAStampReplacesNoEstablishedEntryEither() {
+    run((r, d) -> {
+      d.serve(DR);
+      Flow _ = d.open(r.backup, 3999, 100);
+      Flow live = d.open(r.backup, 4000, 100);
+      r.setClocks(1001);
+      assertThat(r.send(r.master, live.syn()).server()).isNotEqualTo(live.server());
+
+      insert(r.backup, r.records().stream().map(RecordRig::withoutStamp).toList());
+      insert(
+          r.backup,
+          r.master.plane.connectionStore().halfOpen().stream()
+              .map(RecordRig::withoutStamp)
+              .toList());
+
+      assertThat(r.send(r.backup, live.request(ACK)).server()).isEqualTo(live.server());
+    });
+  }
+
+  /** The dead master has sent only the records of its last connections, and not their ends. */
+  @Test
+  void orphansDoNotKeepNewClientsFromTheirServer() {
+    run((r, d) -> {
+      d.serveByLeastConnections(family == Family.IPV4 ? 12 : 0x12);
+      IntStream.range(4000, 4020).forEach(port -> d.close(r.master, d.open(r.master, port, 100)));
+      var _ = r.share();
+      d.serveByLeastConnections(0);
+
+      r.backup.plane.connectionStore().keepOrphans(Duration.ZERO, Duration.ofSeconds(5));
+
+      Map<Integer, Long> shares =
+          IntStream.range(5000, 5020)
+              .mapToObj(port -> d.open(r.backup, port, 100).server())
+              .collect(groupingBy(server -> server, counting()));
+      assertThat(shares.values()).containsExactly(10L, 10L);
+    });
+  }
+
+  @Test
   void aLateDuplicateOfTheSynLeavesItsConnectionEstablished() {
     run((r, d) -> {
       d.serve(DR);
@@ -259,6 +301,26 @@ class MergeTest {
 
       Segment data = r.request(1, ACK, 0).next(70_001, offered + 1, ACK, (byte) 1);
       assertThat(Segment.of(r.forward(r.backup, data)).acknowledges()).isEqualTo(9001);
+    });
+  }
+
+  /** This director has seen only the server's end of the port's previous connection. */
+  @ParameterizedTest
+  @EnumSource(names = {"HIDDEN", "PROXY_V1"})
+  void aRepeatedSynAckForAPeersSynReachesItsClient(ClientAddress header) {
+    run((r, d) -> {
+      d.serveBehindSynProxy(FULLNAT, header);
+      Flow old = d.connect(r.backup, 100);
+      d.send(r.backup, old.reply(FIN | ACK));
+      r.setClocks(1003);
+      Segment synAck = old.atServer().answer(9000, 200_001, SYN | ACK);
+
+      Segment first = Segment.of(r.forward(r.backup, synAck));
+      r.setClocks(1004);
+      Segment repeated = Segment.of(r.forward(r.backup, synAck));
+
+      assertThat(List.of(first.flags(), repeated.flags())).containsOnly(SYN | ACK);
+      assertThat(repeated.sequence()).isEqualTo(first.sequence());
     });
   }
 

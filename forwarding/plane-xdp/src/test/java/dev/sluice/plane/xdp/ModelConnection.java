@@ -10,6 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A client's connection to an {@link EchoServer}: a few requests, and one of the ways to close. */
 final class ModelConnection {
+  static final String WRONG_ANSWER = "wrong answer";
+
   private static final long ANSWER_TIMEOUT_NANOS = 130 * SECOND;
 
   enum Ending {
@@ -139,7 +141,7 @@ final class ModelConnection {
   private void onAnswer(String answer) {
     String[] words = answer.split(" ", 2);
     if (!words[words.length - 1].equals(awaited) || !words[0].matches("[0-9]{2}")) {
-      end("wrong answer");
+      end(WRONG_ANSWER);
       return;
     }
     server = Integer.parseInt(words[0]);

@@ -121,7 +121,7 @@ final class RecordRig implements AutoCloseable {
     return hasStamps ? all : all.stream().map(RecordRig::withoutStamp).toList();
   }
 
-  private static SyncedConnection withoutStamp(SyncedConnection c) {
+  static SyncedConnection withoutStamp(SyncedConnection c) {
     return new SyncedConnection(
         c.server(), c.clientHigh(), c.clientLow(), c.clientPort(), c.state(), c.idle(), c.detail());
   }

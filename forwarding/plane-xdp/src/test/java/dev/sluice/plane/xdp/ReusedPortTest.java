@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.forwarding.FullNat.ClientAddress;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.lvs.ConnectionAttempts;
 import dev.sluice.lvs.PlaneSpec;
@@ -20,6 +21,7 @@ import dev.sluice.plane.xdp.options.IpvsSysctls;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.LongFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -52,58 +54,69 @@ class ReusedPortTest {
         List.of(settings), 0, 0, 0, false, false, List.of(), List.of(), List.of(), true);
   }
 
+  /** Returns the segments of each way to end a connection. Only NAT sees the server's. */
+  private static List<List<Segment>> endings(Flow flow, boolean nat) {
+    Segment fin = flow.request(FIN | ACK);
+    Segment reset = flow.request(Frame.RST | ACK);
+    Segment serversFin = flow.reply(FIN | ACK);
+    return nat
+        ? List.of(
+            List.of(fin, serversFin),
+            List.of(serversFin, fin),
+            List.of(fin, flow.reply(ACK), serversFin, flow.request(ACK)),
+            List.of(reset),
+            List.of(flow.reply(Frame.RST | ACK)))
+        : List.of(List.of(fin), List.of(fin, flow.request(ACK)), List.of(reset));
+  }
+
+  /** Ends connections from one port in each way, and compares the counters with their number. */
+  private static void assertAllAreCounted(TwoDirectors d, boolean nat, LongFunction<Flow> open) {
+    Rig director = d.rig().backup;
+    director.plane.tick();
+    director.resolve();
+    long count = 15;
+    for (int i = 0; i < count; i++) {
+      List<List<Segment>> endings = endings(open.apply((i + 1) * 100_000L), nat);
+      endings.get(i % endings.size()).forEach(segment -> d.send(director, segment));
+    }
+
+    director.plane.tick();
+    assertThat(director.plane.attempts().values())
+        .extracting(ConnectionAttempts::opened, ConnectionAttempts::completed)
+        .containsExactly(tuple(count, count));
+  }
+
   @ParameterizedTest
-  @CsvSource({
-    "DR, false",
-    "DR, true",
-    "TUN, false",
-    "TUN, true",
-    "NAT, false",
-    "NAT, true",
-    "FULLNAT, false",
-    "FULLNAT, true"
-  })
-  void everyConnectionIsCountedAsOpenedAndAsServed(ForwardingMethod method, boolean reset) {
+  @EnumSource(names = {"DR", "TUN", "NAT", "FULLNAT"})
+  void everyConnectionIsCountedAsOpenedAndAsServed(ForwardingMethod method) {
     run((r, d) -> {
       d.serve(method);
-      r.backup.plane.tick();
-      r.backup.resolve();
-      for (int i = 1; i <= 5; i++) {
-        Flow flow = d.open(r.backup, 4000, i * 100_000L);
-        if (reset) {
-          d.send(r.backup, flow.request(Frame.RST | ACK));
-        } else {
-          d.close(r.backup, flow);
-        }
-      }
-
-      r.backup.plane.tick();
-      assertThat(r.backup.plane.attempts().values())
-          .extracting(ConnectionAttempts::opened, ConnectionAttempts::completed)
-          .containsExactly(tuple(5L, 5L));
+      assertAllAreCounted(d, method.translates(), first -> d.open(r.backup, 4000, first));
     });
   }
 
   @ParameterizedTest
-  @CsvSource({"NAT, false", "NAT, true", "FULLNAT, false", "FULLNAT, true"})
-  void alsoBehindTheSynProxy(ForwardingMethod method, boolean reset) {
+  @EnumSource(names = {"DR", "TUN", "NAT", "FULLNAT"})
+  void alsoIfTheClientsFinIsItsFirstAck(ForwardingMethod method) {
     run((r, d) -> {
-      d.serveBehindSynProxy(method);
-      r.backup.plane.tick();
-      r.backup.resolve();
-      for (int i = 1; i <= 5; i++) {
-        Flow flow = d.openThroughSynProxy(r.backup, i * 100_000L);
-        if (reset) {
-          d.send(r.backup, flow.request(Frame.RST | ACK));
-        } else {
-          d.close(r.backup, flow);
-        }
-      }
+      d.serve(method);
+      assertAllAreCounted(
+          d,
+          method.translates(),
+          first -> {
+            Flow flow = d.begin(r.backup, 4000, 80, first);
+            d.send(r.backup, flow.request(FIN | ACK));
+            return flow;
+          });
+    });
+  }
 
-      r.backup.plane.tick();
-      assertThat(r.backup.plane.attempts().values())
-          .extracting(ConnectionAttempts::opened, ConnectionAttempts::completed)
-          .containsExactly(tuple(5L, 5L));
+  @ParameterizedTest
+  @EnumSource(names = {"NAT", "FULLNAT"})
+  void alsoBehindTheSynProxy(ForwardingMethod method) {
+    run((r, d) -> {
+      d.serveBehindSynProxy(method, ClientAddress.HIDDEN);
+      assertAllAreCounted(d, true, first -> d.connect(r.backup, first));
     });
   }
 

@@ -1,5 +1,6 @@
 package dev.sluice.plane.xdp;
 
+import static dev.sluice.config.model.forwarding.FullNat.ClientAddress.HIDDEN;
 import static dev.sluice.plane.xdp.Frame.ACK;
 import static dev.sluice.plane.xdp.Frame.FIN;
 import static dev.sluice.plane.xdp.Frame.SYN;
@@ -46,19 +47,25 @@ record TwoDirectors(RecordRig rig) {
 
   void serve(
       ForwardingMethod method, int port, Persistence persistence, int drained, Exclusion drain) {
-    apply(port, persistence, Features.NONE, servers(method, port, drained, drain));
+    apply(port, "rr", persistence, Features.NONE, servers(method, HIDDEN, port, drained, drain));
   }
 
-  void serveBehindSynProxy(ForwardingMethod method) {
+  void serveByLeastConnections(int drained) {
+    List<Real> servers = servers(ForwardingMethod.DR, HIDDEN, 80, drained, Exclusion.DRAINED);
+    apply(80, "wlc", Persistence.NONE, Features.NONE, servers);
+  }
+
+  void serveBehindSynProxy(ForwardingMethod method, ClientAddress header) {
     Features features = Features.NONE.withSynProxy(SynProxy.ON);
-    apply(80, Persistence.NONE, features, servers(method, 80, 0, Exclusion.NONE));
+    apply(80, "rr", Persistence.NONE, features, servers(method, header, 80, 0, Exclusion.NONE));
   }
 
-  private List<Real> servers(ForwardingMethod method, int port, int drained, Exclusion drain) {
+  private List<Real> servers(
+      ForwardingMethod method, ClientAddress header, int port, int drained, Exclusion drain) {
     String network = rig.family == Family.IPV4 ? "10.2.0." : "2001:db8:2::";
     FullNat fullNat =
         method == ForwardingMethod.FULLNAT
-            ? new FullNat(List.of(Rig.ip(network + 254)), ClientAddress.HIDDEN)
+            ? new FullNat(List.of(Rig.ip(network + 254)), header)
             : FullNat.PLAIN;
     List<Real> servers = new ArrayList<>();
     for (int n : List.of(11, 12)) {
@@ -70,13 +77,14 @@ record TwoDirectors(RecordRig rig) {
     return servers;
   }
 
-  private void apply(int port, Persistence persistence, Features features, List<Real> servers) {
+  private void apply(
+      int port, String scheduler, Persistence persistence, Features features, List<Real> servers) {
     var key = Rig.key(Protocol.TCP, rig.family.vip, port);
     rig.apply(
         new ServiceTable(
             List.of(
                 new ServiceTable.Service(
-                    key, Scheduling.of("rr"), persistence, features, servers))));
+                    key, Scheduling.of(scheduler), persistence, features, servers))));
   }
 
   void serve(ForwardingMethod method) {
@@ -120,9 +128,18 @@ record TwoDirectors(RecordRig rig) {
     return flow;
   }
 
-  Flow openThroughSynProxy(Rig director, long first) {
+  /** Opens a connection behind the SYN proxy, which passes some SYNs on a reused port on. */
+  Flow connect(Rig director, long first) {
     Segment syn = rig.request(1, SYN, 0).next(first, 0, SYN);
-    long next = Segment.of(rig.forward(director, syn)).sequence() + 1;
+    Segment response = Segment.of(rig.forward(director, syn));
+    if (response.flags() == SYN) {
+      Segment synAck = response.answer(500, response.sequence() + 1, SYN | ACK);
+      var flow =
+          new Flow(syn, response, 0, Segment.of(rig.forward(director, synAck)).sequence() + 1);
+      send(director, flow.request(ACK));
+      return flow;
+    }
+    long next = response.sequence() + 1;
     Segment atServer = Segment.of(rig.forward(director, syn.next(first + 1, next, ACK)));
     var flow = new Flow(syn, atServer, 0, next);
     send(director, atServer.answer(500, atServer.sequence() + 1, SYN | ACK));
