@@ -22,13 +22,16 @@ final class TemplateReplacer {
   /** An idle time, in hundredths of a second, that leaves any template the shortest timeout. */
   private static final int EXPIRED = Integer.MAX_VALUE;
 
-  private static final int SLOTS = 1 << 18;
+  private static final int SLOTS = 1 << 19;
+
+  /** The slots that one template may use. */
+  private static final int WAYS = 16;
 
   private record Waiting(SyncedConnection template, long dueNanos) {}
 
   /**
    * The server that the kernel has for each template. The upper half identifies the template, and
-   * the lower half the server. If two templates share a slot, one is forgotten.
+   * the lower half the server. If all slots of a new template are taken, it displaces another.
    */
   private long @Nullable [] servers;
 
@@ -44,13 +47,25 @@ final class TemplateReplacer {
     long[] known = servers == null ? new long[SLOTS] : servers;
     servers = known;
     long entry = ConnectionFingerprint.ofEntry(template);
-    int slot = (int) entry & (SLOTS - 1);
+    int slot = slotOf(known, entry);
     long before = known[slot];
     long after =
         (entry & -1L << Integer.SIZE) | Integer.toUnsignedLong(template.server().real().hashCode());
     boolean moved = before != after && (before ^ entry) >>> Integer.SIZE == 0;
     known[slot] = moved && !replaces ? before : after;
     return moved;
+  }
+
+  /** Returns the template's slot, or else a free one, or else the one that it takes. */
+  private static int slotOf(long[] known, long entry) {
+    int home = (int) entry & (SLOTS - 1);
+    for (int way = 0; way < WAYS; way++) {
+      long taken = known[home ^ way];
+      if (taken == 0 || (taken ^ entry) >>> Integer.SIZE == 0) {
+        return home ^ way;
+      }
+    }
+    return home;
   }
 
   /**

@@ -177,6 +177,22 @@ class KernelConnectionStoreTest {
   }
 
   @Test
+  void aBackupNoticesTheMoveOfEachOfManyTemplates() {
+    int clients = 100_000;
+    var replacer = new TemplateReplacer();
+    for (String address : List.of("10.1.0.1", "10.1.0.2")) {
+      var real = new RealKey(InetAddress.ofLiteral(address), 80);
+      var server = new SyncedConnection.Server(WEB, real, ForwardingMethod.DR);
+      for (int i = 0; i < clients; i++) {
+        var template = new SyncedConnection(server, 0, i, 0, ConnectionState.TEMPLATE, 0, null);
+        var _ = replacer.onCopy(template, true, 0);
+      }
+    }
+
+    assertThat(replacer.takeDue(TimeUnit.SECONDS.toNanos(2)).size()).isEqualTo(clients);
+  }
+
+  @Test
   void aMasterIsNeverWithoutItsTemplate() {
     assertThat(moveTemplate(Set.of())).containsExactly("0 s: keep");
   }
