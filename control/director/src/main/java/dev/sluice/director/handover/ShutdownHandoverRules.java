@@ -118,12 +118,12 @@ public final class ShutdownHandoverRules {
    * is running.
    */
   void onHandoverIdle(ClockReading now) {
-    if (phase == Phase.REQUESTED
-        && mayHandOver
-        && !context.reportingPeers().isEmpty()
-        && hasClients()) {
+    boolean hasPeer =
+        phase == Phase.REQUESTED && mayHandOver && !context.reportingPeers().isEmpty();
+    // Without VRRP, a router may send clients by a static route.
+    hasFinalSync |= hasPeer && (hasClients() || context.groups().isEmpty());
+    if (hasPeer && hasClients()) {
       phase = Phase.PREPARING;
-      hasFinalSync = true;
     } else if (phase == Phase.REQUESTED || phase == Phase.PREPARING) {
       phase = Phase.LEAVING;
       remainingNanos = requestedAt + HANDOVER_TIMEOUT.toNanos() - MARGIN_NANOS - now.nanos();

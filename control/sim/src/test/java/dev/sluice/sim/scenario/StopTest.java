@@ -7,8 +7,14 @@ import static dev.sluice.sim.scenario.ScriptedPair.mail;
 import static dev.sluice.sim.scenario.ScriptedPair.web;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.sim.cluster.SimulatedDelaysAndLoss;
 import dev.sluice.sim.cluster.SimulatedHost;
+import dev.sluice.sim.plane.MemoryPlane;
+import dev.sluice.sim.plane.MemoryPlaneVerdict;
+import dev.sluice.sim.plane.TcpSegmentKind;
+import java.net.InetAddress;
+import java.util.Objects;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -101,6 +107,27 @@ class StopTest {
 
     assertThat(pair.halfOpen(pair.b)).isZero();
     pair.assertConnectionsGoOn(pair.b);
+  }
+
+  /** A router has static routes to both directors. */
+  @Test
+  void aDirectorWithoutVrrpSendsItsLastConnections() {
+    String file = SYNC + SERVICE.replace("10.98.0.100 80", "fwmark 7");
+    ScriptedPair pair = new ScriptedPair(1, file, file, SimulatedDelaysAndLoss.EXACT).start();
+    MemoryPlane stopping = Objects.requireNonNull(pair.a.plane());
+    MemoryPlane remaining = Objects.requireNonNull(pair.b.plane());
+    VirtualServer.Key service = stopping.table().services().getFirst().key();
+    InetAddress client = InetAddress.ofLiteral("10.98.0.9");
+    var _ = stopping.packet(service, client, 4000, TcpSegmentKind.SYN);
+    var verdict = stopping.packet(service, client, 4000, TcpSegmentKind.DATA);
+
+    pair.a.stop();
+    pair.await("a to end", () -> !pair.a.runs());
+
+    assertThat(remaining.isHalfOpen(service, client, 4000)).isFalse();
+    assertThat(remaining.packet(service, client, 4000, TcpSegmentKind.DATA))
+        .isEqualTo(verdict)
+        .isInstanceOf(MemoryPlaneVerdict.Forwarded.class);
   }
 
   @Test

@@ -120,7 +120,11 @@ final class FaultPlayer {
   private Phase phase(Tally tally, int moves) {
     var sums =
         new Phase(
-            tally.requests(), tally.failures(), tally.maxLatencyNanos(), tally.maxPauseNanos, moves);
+            tally.requests(),
+            tally.failures(),
+            tally.maxLatencyNanos(),
+            tally.maxPauseNanos,
+            moves);
     for (Tally.Failure one : tally.takeFailures().stream().limit(MAX_LOGGED_FAILURES).toList()) {
       Instant at = Instant.now().plusNanos(one.failedNanos() - System.nanoTime());
       log.append(
