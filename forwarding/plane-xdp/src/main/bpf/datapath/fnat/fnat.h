@@ -46,26 +46,6 @@
 #include "../packet/trace.h"
 
 /*
- * Records a FIN or reset in the server's packet, the one in parsed_headers_scratch(). A SYN-ACK after a close means
- * that the client has reconnected, and resets the old connection's offsets (synproxy_reopen()). Always returns 0.
- */
-__noinline int fnat_track_server_close(CTX_TYPE *ctx, struct local_port *lport)
-{
-	struct parsed_headers *hdrs = parsed_headers_scratch();
-	struct tcphdr *tcp = hdrs ? tcp_header_at(ctx, hdrs->l4) : NULL;
-
-	if (!lport || !tcp || hdrs->protocol != IPPROTO_TCP)
-		return 0;
-	if (hdrs->event == EV_FIN || hdrs->event == EV_RST)
-		lport_on_server_close(lport);
-	if (hdrs->event == EV_SYN && lport_either_closed(lport)) {
-		synproxy_reopen(lport, synproxy_port_of(lport));
-		lport_on_server_reopen(lport, bpf_ntohl(tcp->ack_seq), clock_now());
-	}
-	return 0;
-}
-
-/*
  * Saves the packet's flow, offsets and next hop in fnat_request_scratch() for PROGRAM_FNAT_REQUEST. Returns 1, or 0 if
  * the packet needs no local port.
  *

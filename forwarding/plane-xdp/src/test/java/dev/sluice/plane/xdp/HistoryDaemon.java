@@ -190,6 +190,7 @@ final class HistoryDaemon implements SyncLinkEnvironment {
     for (SyncedConnection c : connections) {
       time.note(() -> director + " gets the copy " + describe(c));
       history.onCopy(c);
+      director.onMessage(c);
       // No table lists an entry 10 s after its reset.
       boolean expired = c.state() == ConnectionState.CLOSE && c.idle() >= 1_000;
       if (rejects && !expired && !c.state().isTemplate() && director.entryFor(c).isEmpty()) {
@@ -251,6 +252,7 @@ final class HistoryDaemon implements SyncLinkEnvironment {
     for (int i = 0; i < accepted.size(); i++) {
       SyncedConnection c = accepted.get(i);
       time.note(() -> director + " gets the record " + describe(c));
+      director.onMessage(c);
       if (!isRejectedHandshake(c)) {
         history.judge.events.onRecord(History.endOf(c), sentAt.get(i), c.stamp(), director.life());
       }

@@ -1,5 +1,6 @@
 package dev.sluice.plane.xdp;
 
+import static dev.sluice.plane.xdp.EventQueue.MILLI;
 import static dev.sluice.plane.xdp.EventQueue.SECOND;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 
@@ -13,7 +14,9 @@ import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.SharedMemory;
 import dev.sluice.plane.xdp.options.IpvsSysctls;
 import java.lang.foreign.MemorySegment;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -33,6 +36,11 @@ final class HistoryDirector {
   /** When a sweep last moved entries for a resize. */
   long rehashedAt;
 
+  /** Runs when a message names another server for a client, or an earlier connection of a port. */
+  @Nullable Runnable onContradiction;
+
+  private final Map<HistoryPast.ClientEnd, SyncedConnection> newestByPort = new HashMap<>();
+  private final Map<Long, SyncedConnection> templates = new HashMap<>();
   private final History history;
   private final EventQueue time;
   private final String name;
@@ -172,6 +180,21 @@ final class HistoryDirector {
     if (mask >>> Integer.SIZE == 0) {
       time.note(() -> name + " resizes its table");
       SharedMemory.putLong(config, Layout.Config.SETS_IN_USE, mask << Integer.SIZE | mask >> 1);
+    }
+  }
+
+  void onMessage(SyncedConnection c) {
+    if (c.state().isTemplate()) {
+      templates.put(c.clientLow(), c);
+      return;
+    }
+    SyncedConnection newest =
+        newestByPort.merge(History.endOf(c), c, (a, b) -> a.stamp() > b.stamp() ? a : b);
+    SyncedConnection template = templates.getOrDefault(c.clientLow(), c);
+    if (onContradiction != null
+        && (newest.stamp() > c.stamp() + MILLI / 100
+            || (c.state().isHandshake() && !template.server().equals(c.server())))) {
+      onContradiction.run();
     }
   }
 

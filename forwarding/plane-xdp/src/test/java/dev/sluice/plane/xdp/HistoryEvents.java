@@ -18,6 +18,8 @@ final class HistoryEvents {
   /** A director's state reaches its peer with the next round. */
   private static final long SUMMARY_NANOS = 100 * MILLI;
 
+  private static final long WORST_MOMENT_WAIT_NANOS = 3 * SECOND;
+
   private final History history;
   private final EventQueue time;
   private final HistoryPast past;
@@ -30,7 +32,22 @@ final class HistoryEvents {
   }
 
   void play(Runnable done) {
-    next(1 + time.random.nextInt(4), done);
+    boolean awaits = history.setup.endsAtWorstMoment && !history.setup.has(Trait.BOTH_ACTIVE);
+    next(1 + time.random.nextInt(4), awaits ? () -> crashAtWorstMoment(done) : done);
+  }
+
+  /** A wrong merge is soon corrected by the next copy, so few random crashes would expose it. */
+  private void crashAtWorstMoment(Runnable done) {
+    HistoryDirector master = history.a.isMaster() ? history.a : history.b;
+    Runnable crash =
+        () -> {
+          if (master.peer().onContradiction != null) {
+            master.peer().onContradiction = null;
+            crash(master, () -> next(0, done));
+          }
+        };
+    master.peer().onContradiction = () -> time.after(0, crash);
+    time.after(WORST_MOMENT_WAIT_NANOS, crash);
   }
 
   private void next(int left, Runnable done) {

@@ -323,7 +323,14 @@ final class HistoryJudge {
             .filter(c -> c.server != 0)
             .sorted(Comparator.comparingLong(c -> c.establishedAt))
             .toList()) {
-      ModelConnection before = previous.put(c.client, c);
+      ModelConnection before = previous.get(c.client);
+      // A handshake that has stayed with a drained server says nothing about the client's session.
+      if (before != null
+          && c.openedAt < before.openedAt
+          && events.wasDrained(c.server, c.openedAt, c.establishedAt)) {
+        continue;
+      }
+      previous.put(c.client, c);
       if (before != null && before.server != c.server) {
         report(
             "other server: %s went to %d instead of %d".formatted(c, c.server, before.server),

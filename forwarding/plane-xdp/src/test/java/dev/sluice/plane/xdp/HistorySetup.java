@@ -51,6 +51,9 @@ final class HistorySetup {
    */
   final boolean isCrowded;
 
+  /** Whether the master at last fails just when a message could have misled its backup. */
+  final boolean endsAtWorstMoment;
+
   final Hook hook;
   final ForwardingMethod method;
   private final ClientAddress clientAddress;
@@ -63,6 +66,7 @@ final class HistorySetup {
         .forEach(traits::add);
     usesNewPorts = seed % 8 == 4;
     isCrowded = seed % 8 == 5;
+    endsAtWorstMoment = seed % 4 == 2;
     hook = time.pick(Hook.XDP, Hook.TC);
     method =
         time.pick(
