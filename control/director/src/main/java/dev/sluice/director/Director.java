@@ -296,6 +296,7 @@ public final class Director {
   private void configureAddresses(Map<InetAddress, RouteClass> inheritedRoutes) {
     Configuration next = parts.sources().kubernetes().configuration();
     configuration = next;
+    parts.addresses().configure(next);
     parts.plane().configure(next, parts.sources().planeSpec());
     parts.maglevSync().configure(next);
     parts.instances().configure(next);

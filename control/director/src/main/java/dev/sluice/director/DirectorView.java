@@ -10,6 +10,7 @@ import dev.sluice.api.status.FloatingReport;
 import dev.sluice.api.status.Serving;
 import dev.sluice.api.status.SiteReport;
 import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.NatGateways;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.announce.AnnounceReporter;
 import dev.sluice.director.catalog.LeavingServers;
@@ -401,6 +402,16 @@ public final class DirectorView {
    */
   public List<InetAddress> unreachableAddresses() {
     return parts.loader().isOpen() ? parts.addresses().unreachableAddresses() : List.of();
+  }
+
+  /** Returns whether an interface of this host other than the loopback has this address. */
+  public boolean isOwned(InetAddress address) {
+    return parts.addresses().isOwned(address);
+  }
+
+  /** Returns the VRRP addresses that NAT servers need as their gateways. */
+  public NatGateways natGateways() {
+    return parts.addresses().natGateways();
   }
 
   /** Returns the names of the VRRP instances that are configured with an address. */

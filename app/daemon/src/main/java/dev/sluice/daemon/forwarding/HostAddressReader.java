@@ -1,6 +1,8 @@
 package dev.sluice.daemon.forwarding;
 
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.director.plan.HostAddresses;
+import dev.sluice.linux.Addresses;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Route;
@@ -11,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -41,11 +44,13 @@ public final class HostAddressReader {
    * @param singleAddresses all interface addresses, and the single addresses that a local route
    *     adds
    * @param localNetworks the routes that make a whole network local
+   * @param subnets the subnets of the addresses that VRRP has not added
    */
   record KernelLists(
       Map<InetAddress, Integer> interfaces,
       Set<InetAddress> singleAddresses,
-      List<Route> localNetworks) {
+      List<Route> localNetworks,
+      Set<Net> subnets) {
     Set<InetAddress> owned() {
       return interfaces.keySet();
     }
@@ -60,11 +65,16 @@ public final class HostAddressReader {
      * director would then deactivate the VIP's services just when the VIP has arrived.
      */
     static KernelLists of(List<InterfaceAddress> addresses, List<Route> localRoutes) {
-      var lists = new KernelLists(new HashMap<>(), new HashSet<>(), new ArrayList<>());
+      var lists =
+          new KernelLists(
+              new HashMap<>(), new HashSet<>(), new ArrayList<>(), new LinkedHashSet<>());
       for (InterfaceAddress a : addresses) {
         lists.singleAddresses.add(a.address());
         if (a.ifindex() != LOOPBACK_IFINDEX) {
           lists.interfaces.putIfAbsent(a.address(), a.ifindex());
+        }
+        if (!a.movable() && a.prefixLength() < Addresses.width(a.address())) {
+          lists.subnets.add(Net.around(a.address(), a.prefixLength()));
         }
       }
       for (Route route : localRoutes) {
@@ -90,7 +100,7 @@ public final class HostAddressReader {
     }
   }
 
-  private KernelLists lastLists = new KernelLists(Map.of(), Set.of(), List.of());
+  private KernelLists lastLists = new KernelLists(Map.of(), Set.of(), List.of(), Set.of());
   private Set<InetAddress> lastVips = Set.of();
   private Set<InetAddress> localAddresses = Set.of();
 
@@ -123,7 +133,8 @@ public final class HostAddressReader {
           next.owned(),
           localAddresses,
           findUnrouted(netlink, expected, localAddresses),
-          next.interfaces);
+          next.interfaces,
+          List.copyOf(next.subnets));
     } catch (RuntimeException e) {
       // Discard the socket, because the remainder of a dump may still be queued in it.
       socket = null;

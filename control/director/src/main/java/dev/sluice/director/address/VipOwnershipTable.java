@@ -1,6 +1,8 @@
 package dev.sluice.director.address;
 
 import dev.sluice.api.status.Serving;
+import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.NatGateways;
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.plan.FirewallMarkRules;
@@ -17,6 +19,7 @@ import java.net.InetAddress;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -67,6 +70,11 @@ public final class VipOwnershipTable {
   /** The kernel's addresses, or null until they have been read. */
   private @Nullable HostAddresses hostAddresses;
 
+  private @Nullable Configuration configuration;
+
+  /** The index for the current configuration and addresses, or null until it is needed. */
+  private @Nullable NatGateways natGateways;
+
   private boolean readNeeded;
   private long roleChanges;
   private long hostChanges;
@@ -93,6 +101,23 @@ public final class VipOwnershipTable {
             .collect(Collectors.toSet());
     readNeeded = true;
     on(vrrpStatus);
+  }
+
+  /** Sets the configuration whose VRRP addresses may be the gateways of NAT servers. */
+  public void configure(Configuration next) {
+    configuration = next;
+    natGateways = null;
+  }
+
+  /** Returns the VRRP addresses that NAT servers need as their gateways. */
+  public NatGateways natGateways() {
+    if (natGateways == null) {
+      natGateways =
+          new NatGateways(
+              Objects.requireNonNull(configuration),
+              hostAddresses == null ? List.of() : hostAddresses.networks());
+    }
+    return natGateways;
   }
 
   /** Sets the direct-routing services of which this host is also a real server. */
@@ -145,6 +170,7 @@ public final class VipOwnershipTable {
   public void on(HostAddresses addresses) {
     if (!addresses.equals(hostAddresses)) {
       hostAddresses = addresses;
+      natGateways = null;
       hostChanges++;
     }
   }

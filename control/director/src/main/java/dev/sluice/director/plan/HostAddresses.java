@@ -1,6 +1,8 @@
 package dev.sluice.director.plan;
 
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import java.net.InetAddress;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -14,22 +16,25 @@ import java.util.Set;
  * @param unrouted the VIPs that may appear on this host at any moment, and to which the host
  *     currently has no route
  * @param interfaces the index of the device of each address in {@code owned}, where it is known
+ * @param networks the subnets of the addresses that VRRP has not added
  */
 public record HostAddresses(
     Set<InetAddress> owned,
     Set<InetAddress> local,
     Set<InetAddress> unrouted,
-    Map<InetAddress, Integer> interfaces) {
+    Map<InetAddress, Integer> interfaces,
+    List<Net> networks) {
   public HostAddresses {
     owned = Set.copyOf(owned);
     local = Set.copyOf(local);
     unrouted = Set.copyOf(unrouted);
     interfaces = Map.copyOf(interfaces);
+    networks = List.copyOf(networks);
   }
 
   /** Creates a snapshot that does not tell the devices apart. */
   public HostAddresses(Set<InetAddress> owned, Set<InetAddress> local, Set<InetAddress> unrouted) {
-    this(owned, local, unrouted, Map.of());
+    this(owned, local, unrouted, Map.of(), List.of());
   }
 
   /** Returns whether both addresses are known to be on the same device. */

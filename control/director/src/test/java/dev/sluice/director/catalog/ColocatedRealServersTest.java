@@ -120,7 +120,8 @@ class ColocatedRealServersTest {
 
   private void setInterfaces(Map<InetAddress, Integer> interfaces) {
     director.addresses =
-        new HostAddresses(interfaces.keySet(), interfaces.keySet(), Set.of(), interfaces);
+        new HostAddresses(
+            interfaces.keySet(), interfaces.keySet(), Set.of(), interfaces, List.of());
     director.give(new DirectorInput.NetworkChanged());
   }
 
