@@ -78,8 +78,10 @@ final class EffectExecutor {
       case DirectorEffect.SetVrrpHolds e -> subsystems.vrrp.setHolds(e.holds());
       case DirectorEffect.ConfigureVrrp e -> subsystems.vrrp.apply(e);
       case DirectorEffect.MoveInstances e -> subsystems.vrrp.move(e);
-      case DirectorEffect.SendGratuitousArp e ->
-          e.instances().forEach(subsystems.vrrp::announceOnce);
+      case DirectorEffect.SendGratuitousArp e -> {
+        e.instances().forEach(subsystems.vrrp::announceOnce);
+        e.gateways().forEach(subsystems.vrrp::sendGarp);
+      }
       case DirectorEffect.RunBfd e -> subsystems.bfd.apply(e.sessions());
       case DirectorEffect.PublishVrrpRoles e -> {
         subsystems.syncDaemons.updateRoles(e.masters());

@@ -219,7 +219,8 @@ record DirectorComponents(
         new PathComparison(catalog, addresses, plane, peers, syncPolicy, seed, out),
         instances,
         arrivals,
-        new GarpRefresher(loader, arrivals, peers, instances, out),
+        new GarpRefresher(
+            activeConfiguration, addresses, services, loader, arrivals, peers, instances, out),
         announcements,
         siteHealth,
         new SiteOverviewBuilder(activeConfiguration, catalog, peers, drains, siteHealth),

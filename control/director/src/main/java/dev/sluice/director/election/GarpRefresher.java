@@ -1,5 +1,12 @@
 package dev.sluice.director.election;
 
+import dev.sluice.config.model.Configuration;
+import dev.sluice.config.model.NatGateways;
+import dev.sluice.config.model.forwarding.ForwardingMethod;
+import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.config.model.vrrp.VrrpInstance;
+import dev.sluice.director.address.VipOwnershipTable;
+import dev.sluice.director.catalog.ServiceReconciler;
 import dev.sluice.director.cluster.PeerTracker;
 import dev.sluice.director.cluster.VrrpInstanceSummarizer;
 import dev.sluice.director.plane.PlaneLoader;
@@ -7,6 +14,7 @@ import dev.sluice.director.port.ClockReading;
 import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.director.port.EffectOutbox;
+import dev.sluice.lvs.ServiceTable;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DirectorSummary.Router;
 import dev.sluice.sync.SyncSnapshot.Peer;
@@ -19,6 +27,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -37,8 +47,9 @@ import java.util.stream.Stream;
  * so for a minute after each move.
  *
  * <p>A director that has lost the clients' network is a second master that no peer hears. It can
- * take the servers' gateway address in their ARP tables. So the master also repeats its GARP while
- * a service has clients, and serves none.
+ * take the gateway address of NAT servers in their ARP tables. So a cluster's master repeats the
+ * GARP for that address while a service has clients, and serves none. It leaves the VIP out: this
+ * master may be the broken one, and must not take the clients back from its peer.
  *
  * <p>Each connected peer publishes a <em>summary</em> of its state, in which a {@link Router} is
  * one of its VRRP instances. {@link #reconcile} compares these instances with those of its previous
@@ -48,6 +59,9 @@ public final class GarpRefresher {
   private static final long MAX_REPEAT_NANOS = 10 * ClockReading.SECOND;
   private static final long AFTER_MOVE_NANOS = 60 * ClockReading.SECOND;
 
+  private final Supplier<Configuration> configuration;
+  private final VipOwnershipTable addresses;
+  private final ServiceReconciler services;
   private final PlaneLoader loader;
   private final ClientArrivalMonitor arrivals;
   private final PeerTracker peers;
@@ -66,18 +80,25 @@ public final class GarpRefresher {
 
   private final Map<String, Long> movedHereNanos = new HashMap<>();
   private final Map<String, Repeat> repeats = new HashMap<>();
+  private final Map<InetAddress, Repeat> gatewayRepeats = new HashMap<>();
   private boolean ticked;
-  private boolean hasUnservedClients;
+  private Set<VirtualServer.Key> unserved = Set.of();
 
-  /** The next repetition of one instance's GARP, and the interval that follows it. */
+  /** The next repetition of a GARP, and the interval that follows it. */
   private record Repeat(long dueNanos, long intervalNanos) {}
 
   public GarpRefresher(
+      Supplier<Configuration> configuration,
+      VipOwnershipTable addresses,
+      ServiceReconciler services,
       PlaneLoader loader,
       ClientArrivalMonitor arrivals,
       PeerTracker peers,
       VrrpController instances,
       EffectOutbox out) {
+    this.configuration = configuration;
+    this.addresses = addresses;
+    this.services = services;
     this.loader = loader;
     this.arrivals = arrivals;
     this.peers = peers;
@@ -98,8 +119,9 @@ public final class GarpRefresher {
   }
 
   public void on(DirectorInput.Clients clients) {
-    hasUnservedClients = !clients.unserved().isEmpty() && !peers.electionPeers().isEmpty();
-    ticked |= hasUnservedClients;
+    boolean applies = !peers.electionPeers().isEmpty() && configuration.get().cluster() != null;
+    unserved = applies ? clients.unserved() : Set.of();
+    ticked |= !unserved.isEmpty();
   }
 
   /** Makes the repetitions due. Called once a second. */
@@ -113,26 +135,67 @@ public final class GarpRefresher {
     List<String> names =
         soleMasters()
             .filter(instance ->
-                hasUnservedClients
-                    || movedHereNanos.containsKey(instance.name())
+                movedHereNanos.containsKey(instance.name())
                     || instance.addresses().stream().anyMatch(misdirected::contains)
                     || instance.excluded().stream().anyMatch(misdirected::contains))
             .map(VrrpStatus.Instance::name)
             .toList();
-    repeats.keySet().retainAll(names);
-    List<String> due = new ArrayList<>();
-    for (String name : names) {
-      Repeat repeat = repeats.getOrDefault(name, new Repeat(now, ClockReading.SECOND));
+    var effect =
+        new DirectorEffect.SendGratuitousArp(
+            takeDue(repeats, names, now), takeDue(gatewayRepeats, unservedGateways(), now));
+    if (!effect.instances().isEmpty() || !effect.gateways().isEmpty()) {
+      out.add(effect);
+    }
+  }
+
+  /** Returns the keys whose repetition is due, and schedules their next one. */
+  private static <K> List<K> takeDue(Map<K, Repeat> schedule, List<K> keys, long now) {
+    schedule.keySet().retainAll(keys);
+    List<K> due = new ArrayList<>();
+    for (K key : keys) {
+      Repeat repeat = schedule.getOrDefault(key, new Repeat(now, ClockReading.SECOND));
       // The ticks come a little late, by different amounts.
       if (now + ClockReading.SECOND / 2 >= repeat.dueNanos) {
-        due.add(name);
+        due.add(key);
         long interval = repeat.intervalNanos;
-        repeats.put(name, new Repeat(now + interval, Math.min(2 * interval, MAX_REPEAT_NANOS)));
+        schedule.put(key, new Repeat(now + interval, Math.min(2 * interval, MAX_REPEAT_NANOS)));
       }
     }
-    if (!due.isEmpty()) {
-      out.add(new DirectorEffect.SendGratuitousArp(due));
+    return due;
+  }
+
+  /** Returns the gateway addresses of the NAT servers whose services serve no client. */
+  private List<InetAddress> unservedGateways() {
+    if (unserved.isEmpty()) {
+      return List.of();
     }
+    Set<String> masters = soleMasters().map(VrrpStatus.Instance::name).collect(Collectors.toSet());
+    Set<String> tracking =
+        configuration.get().vrrpInstances().stream()
+            .filter(i -> i.election().trackQuorum() && masters.contains(i.name()))
+            .map(VrrpInstance::name)
+            .collect(Collectors.toSet());
+    return services.activeTable().services().stream()
+        .filter(service -> unserved.contains(service.key()))
+        .flatMap(service -> gatewaysOf(service, tracking))
+        .filter(gateway -> masters.contains(gateway.instance()))
+        .map(NatGateways.Gateway::address)
+        .distinct()
+        .toList();
+  }
+
+  private Stream<NatGateways.Gateway> gatewaysOf(ServiceTable.Service service, Set<String> owners) {
+    NatGateways gateways = addresses.natGateways();
+    Set<InetAddress> vips = addresses.addressesOf(service.key());
+    return vips.stream()
+        .flatMap(vip -> Stream.ofNullable(gateways.instanceOf(vip)))
+        .filter(owners::contains)
+        .flatMap(owner ->
+            service.reals().stream()
+                .filter(real -> real.method() == ForwardingMethod.NAT)
+                .flatMap(real -> Stream.ofNullable(gateways.find(owner, real.key().address()))))
+        .filter(gateway -> !vips.contains(gateway.address()))
+        .filter(gateway -> !addresses.serviceAddresses().contains(gateway.address()));
   }
 
   /** A master that has never followed another one may be a newcomer behind a slow switch port. */
@@ -190,7 +253,7 @@ public final class GarpRefresher {
             .map(VrrpStatus.Instance::name)
             .toList();
     if (!names.isEmpty()) {
-      out.add(new DirectorEffect.SendGratuitousArp(names));
+      out.add(new DirectorEffect.SendGratuitousArp(names, List.of()));
     }
   }
 

@@ -230,9 +230,13 @@ public sealed interface DirectorEffect {
   }
 
   /**
-   * Makes these instances send gratuitous ARP or neighbor advertisements for their addresses, once.
+   * Makes VRRP send gratuitous ARP or neighbor advertisements.
+   *
+   * @param instances the instances that send one packet for each of their addresses
+   * @param gateways single addresses, which are sent without the others of their instance
    */
-  record SendGratuitousArp(List<String> instances) implements DirectorEffect {}
+  record SendGratuitousArp(List<String> instances, List<InetAddress> gateways)
+      implements DirectorEffect {}
 
   /** Sets the complete list of BFD sessions that should run. */
   record RunBfd(BfdDesiredState sessions) implements DirectorEffect {}
