@@ -60,8 +60,8 @@ final class FullNatFailureExplainer {
   static String allowInFirewall(SymptomServerFacts servers) {
     String local = localAddress(servers);
     return "permanently allow "
-        + (servers.localAddresses().size() > 1 ? "all local addresses" : local)
-        + " in the firewall (with fail2ban: add to ignoreip, and run 'fail2ban-client unban "
+        + local
+        + " and any other local addresses of all directors in the firewall (with fail2ban: add to ignoreip, and run 'fail2ban-client unban "
         + local
         + "')";
   }

@@ -48,7 +48,7 @@ final class NatFailureExplainer {
               + " no check or probe points at a server",
           "sluice trace  (each SYN must be followed by a reply)",
           "find where the handshakes end with 'sluice trace'; look for a full conntrack table or a"
-              + " rate limit there, and set 'syn_proxy' against a flood",
+              + " rate limit there, and set 'syn_proxy' on every director against a flood",
           onServer(scope, ifFull + ", add capacity"));
     }
     return new SymptomExplanation(
@@ -68,12 +68,9 @@ final class NatFailureExplainer {
     InetAddress director = gateway == null ? context.director() : gateway.address();
     String here = director != null ? text(director) : gateway == null ? "this director" : "GATEWAY";
     // A route via this director's own address would work only until the next failover.
-    String addGateway =
-        gateway != null && director == null
-            ? "on all directors, add a free address of the servers' network (GATEWAY) to virtual_ipaddress of vrrp_instance %s, so that it moves with the VIP; then "
-                .formatted(gateway.vipInstance())
-            : "";
-    String target = addGateway.isEmpty() ? here : "an address that moves with the VIP";
+    String addGateway = gateway == null ? "" : gateway.prerequisite();
+    String target =
+        gateway != null && director == null ? "an address that moves with the VIP" : here;
     InetAddress waiting = context.client();
     String client = text(waiting);
     String ip = SymptomExplainer.ipCommand(scope) + " route";
@@ -101,7 +98,7 @@ final class NatFailureExplainer {
               + " is both a server of this service and its client. With NAT it cannot connect to"
               + " itself through the VIP, because its replies never pass through the director",
           "sluice trace --host " + client,
-          "write 'lb_kind DR' in the virtual_server, and run: "
+          "write 'lb_kind DR' in the virtual_server on every director, and run: "
               + SymptomExplainer.addVip(scope, false),
           "let programs on " + client + " connect to the local server instead of the VIP");
     }
@@ -116,6 +113,9 @@ final class NatFailureExplainer {
           separation.advice(),
           "");
     }
+    if (context.router() != null && (gateway == null || director == null)) {
+      return behindRouter(scope, fact, text(context.router()));
+    }
     if (waiting != null && context.onSameLink()) {
       return new SymptomExplanation(
           SymptomKind.UNANSWERED,
@@ -129,7 +129,7 @@ final class NatFailureExplainer {
           addGateway
               + onServer(
                   scope, PersistentFixCommands.network(ip + " replace " + client + " via " + here)),
-          "add such a route for the clients' whole network; or write 'lb_kind DR', and run: "
+          "add such a route for the clients' whole network; or write 'lb_kind DR' on every director, and run: "
               + SymptomExplainer.addVip(scope, false));
     }
     return new SymptomExplanation(
@@ -153,6 +153,21 @@ final class NatFailureExplainer {
         "if the route is right and 'tcpdump -ni any port "
             + port(scope)
             + "' on the server shows no client, turn off the hypervisor's filter for the directors");
+  }
+
+  /** No address of a director can be the gateway of a server in another network. */
+  private static SymptomExplanation behindRouter(
+      NamedSymptomScope scope, String fact, String router) {
+    return new SymptomExplanation(
+        SymptomKind.UNANSWERED,
+        service(scope),
+        fact,
+        "the router %s does not send the replies of %s through this director, as NAT requires. If it does, a firewall or %s drops the packets"
+            .formatted(router, scope.firstServerLabel(), SOURCE_FILTER),
+        "sluice trace  (shows no reply from " + SymptomExplainer.server(scope) + ")",
+        "on the router %s: route the servers' replies to clients via an address that moves with the VIP"
+            .formatted(router),
+        "write 'lb_kind FNAT' in the virtual_server on every director (" + FullNat.CAVEAT + ")");
   }
 
   /** Explains connections that a server refuses, with NAT or full NAT. */

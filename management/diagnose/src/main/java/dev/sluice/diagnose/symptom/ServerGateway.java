@@ -1,8 +1,9 @@
 package dev.sluice.diagnose.symptom;
 
-import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.model.NatGateways;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.DirectorView;
+import dev.sluice.director.plan.FirewallMarkRules;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Advice;
 import dev.sluice.linux.Diagnosis;
@@ -10,6 +11,7 @@ import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,17 +20,24 @@ import org.jspecify.annotations.Nullable;
  *
  * @param vipInstance the name of the instance that has the VIP
  * @param address the VRRP address in the server's network, or null if there is none
+ * @param looseInstance the name of the instance of that address if it can fail over without the
+ *     VIP, and otherwise null
  * @param elsewhere the instance of that address if this director has the VIP without the address,
  *     and otherwise null
  */
 public record ServerGateway(
-    String vipInstance, @Nullable InetAddress address, VrrpStatus.@Nullable Instance elsewhere) {
+    String vipInstance,
+    @Nullable InetAddress address,
+    @Nullable String looseInstance,
+    VrrpStatus.@Nullable Instance elsewhere) {
 
   /** Reads the facts from the director. Returns null if VRRP does not move the VIP. */
-  public static @Nullable ServerGateway of(DirectorView view, InetAddress vip, InetAddress server) {
-    var gateways =
-        new NatGateways(view.configuration(), ConfigEnvironment.ofThisHost().hostNetworks());
-    return of(gateways, view.instances(), vip, server);
+  public static @Nullable ServerGateway of(
+      DirectorView view, VirtualServer.Key service, InetAddress server) {
+    return FirewallMarkRules.addressesOf(view.markRules(), service).stream()
+        .flatMap(vip -> Stream.ofNullable(of(view.natGateways(), view.instances(), vip, server)))
+        .findFirst()
+        .orElse(null);
   }
 
   static @Nullable ServerGateway of(
@@ -39,7 +48,7 @@ public record ServerGateway(
     }
     NatGateways.Gateway gateway = gateways.find(vipInstance, server);
     if (gateway == null) {
-      return new ServerGateway(vipInstance, null, null);
+      return new ServerGateway(vipInstance, null, null, null);
     }
     boolean hasVip =
         states.stream()
@@ -50,7 +59,19 @@ public record ServerGateway(
             .filter(_ -> hasVip && !gateway.movesWithVip())
             .findFirst()
             .orElse(null);
-    return new ServerGateway(vipInstance, gateway.address(), elsewhere);
+    String loose = gateway.movesWithVip() ? null : gateway.instance();
+    return new ServerGateway(vipInstance, gateway.address(), loose, elsewhere);
+  }
+
+  /** Returns what must precede a route via the gateway for it to survive a failover, or "". */
+  String prerequisite() {
+    if (address == null) {
+      return "on all directors, add a free address of the servers' network (GATEWAY) to virtual_ipaddress of vrrp_instance %s, so that it moves with the VIP; then "
+          .formatted(vipInstance);
+    }
+    return looseInstance == null
+        ? ""
+        : NatGateways.syncGroupRemedy(vipInstance, looseInstance) + "; then ";
   }
 
   /** Returns where the gateway address is and how to fix that, or null if it is not elsewhere. */

@@ -1,7 +1,5 @@
 package dev.sluice.diagnose.symptom;
 
-import dev.sluice.config.ConfigEnvironment;
-import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.RealServer;
@@ -59,24 +57,21 @@ public record SymptomServerFacts(
         view.failOpenServers(scope.service()).containsAll(scope.servers()),
         pool != null && isUp(pool, server) && hasCheck(pool, server.address(), port),
         cluster != null && cluster.entryOf(server.address(), null).isPresent(),
-        pool != null
-            && scope.method() == ForwardingMethod.NAT
-            && hasDirector(pool, view.configuration()),
+        pool != null && scope.method() == ForwardingMethod.NAT && hasDirector(pool, view),
         localAddresses,
         scope.method() == ForwardingMethod.NAT
-            ? ServerGateway.of(view, scope.service().address(), server.address())
+            ? ServerGateway.of(view, scope.service(), server.address())
             : null);
   }
 
-  private static boolean hasDirector(ServicePool pool, Configuration configuration) {
+  private static boolean hasDirector(ServicePool pool, DirectorView view) {
     Set<InetAddress> directors = new HashSet<>();
-    ConfigEnvironment.ofThisHost().hostAddresses().forEach(own -> directors.add(own.address()));
-    configuration.vrrpInstances().stream()
+    view.configuration().vrrpInstances().stream()
         .flatMap(instance -> instance.transport().unicastPeers().stream())
         .forEach(peer -> directors.add(peer.address()));
     return pool.config().realServers().stream()
         .map(RealServer::address)
-        .anyMatch(server -> !server.isLoopbackAddress() && directors.contains(server));
+        .anyMatch(server -> view.isOwned(server) || directors.contains(server));
   }
 
   private static boolean isUp(ServicePool pool, RealKey server) {

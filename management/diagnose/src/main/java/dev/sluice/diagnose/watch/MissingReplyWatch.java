@@ -259,7 +259,7 @@ final class MissingReplyWatch {
         .flatMap(inTable -> inTable.reals().stream())
         .filter(real -> real.method() == ForwardingMethod.NAT)
         .findFirst()
-        .map(real -> ServerGateway.of(view, service.address(), real.key().address()))
+        .map(real -> ServerGateway.of(view, service, real.key().address()))
         .map(ServerGateway::separation)
         .orElse(null);
   }

@@ -98,6 +98,21 @@ class SymptomExplainerTest {
   }
 
   @Test
+  void aGatewayThatCanFailOverAloneNeedsASyncGroupToo() {
+    assertThat(withInnerInstance("10.0.0.1", VrrpState.MASTER).remedy())
+        .contains("list web and inner in one vrrp_sync_group");
+  }
+
+  @Test
+  void aNatServerBehindARouterIsNotAdvisedARouteToThisDirector() {
+    Scope scope = scope("192.0.2.1", ForwardingMethod.NAT, true, "10.9.0.11");
+    var context = new SymptomNetworkContext(ip("10.0.0.2"), ip("10.0.0.254"), null, false, null);
+    SymptomExplanation e = explain(new Symptom.Unanswered(scope, TRIED, true), context);
+    assertThat(e.remedy()).contains("router 10.0.0.254", "moves with the VIP");
+    assertThat(e.toString()).doesNotContain("via 10.0.0.2");
+  }
+
+  @Test
   void theDirectorsOwnAddressIsNoGatewayForAVipThatMoves() {
     SymptomExplanation missing = withInnerInstance("10.9.0.1", VrrpState.MASTER);
     assertThat(missing.remedy()).contains("virtual_ipaddress of vrrp_instance web");
@@ -121,7 +136,9 @@ class SymptomExplainerTest {
     Scope scope = scope("192.0.2.1", ForwardingMethod.NAT, true, "10.0.0.11");
     var context = new SymptomNetworkContext(ip("10.0.0.1"), null, ip("10.0.0.11"), true, null);
     SymptomExplanation explanation = explain(new Symptom.Unanswered(scope, TRIED, true), context);
-    assertThat(explanation.remedy()).contains("lb_kind DR").doesNotContain("ip route");
+    assertThat(explanation.remedy())
+        .contains("lb_kind DR", "on every director")
+        .doesNotContain("ip route");
   }
 
   /** The remedy is not to restart servers. */
@@ -384,7 +401,7 @@ class SymptomExplainerTest {
           .contains("local address 10.0.0.9", "firewall")
           .doesNotContain("nothing listens");
       assertThat(e.remedy())
-          .contains("allow 10.0.0.9 in the firewall", "'fail2ban-client unban 10.0.0.9'");
+          .contains("allow 10.0.0.9", "of all directors", "'fail2ban-client unban 10.0.0.9'");
     }
     assertThat(explain(new Symptom.Refused(scope, TRIED), SymptomNetworkContext.UNKNOWN).likely())
         .startsWith("nothing listens on port 80");

@@ -9,14 +9,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Severity;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.diagnose.symptom.ServerGateway;
 import dev.sluice.director.plan.HostAddresses;
+import dev.sluice.director.testing.Blocks;
 import dev.sluice.director.testing.TestDirector;
 import dev.sluice.lvs.ConnectionAttempts;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.vrrp.VrrpState;
 import java.lang.reflect.Proxy;
+import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -107,6 +111,30 @@ class MissingReplyWatchTest {
     assertThat(life.problem().remedy()).contains("gateway").doesNotContain("'ops'", "fragments");
     pass(7, 10, 10, 0);
     life.assertEnded();
+  }
+
+  /** The gateway has no prefix length, so only the director's subnets show its network. */
+  @Test
+  void theGatewayOfAMarkedServiceIsFoundInTheSubnetsThatTheDirectorHasRead() {
+    var subnets = List.of(new Net(Blocks.ip("10.0.0.0"), 24));
+    director.configure(
+        Blocks.instance("web", 51, "", "192.0.2.10\n10.0.0.1")
+            + """
+            virtual_server fwmark 1 {
+              lb_kind NAT
+              match destination 192.0.2.10 protocol tcp
+              real_server 10.0.0.21 80 {
+              }
+            }
+            """);
+    VirtualServer.Key marked = director.view().activeTable().services().getFirst().key();
+    InetAddress server = Blocks.ip("10.0.0.21");
+    assertThat(ServerGateway.of(director.view(), marked, server)).extracting("address").isNull();
+    director.addresses = new HostAddresses(Set.of(), Set.of(), Set.of(), Map.of(), subnets);
+    director.pass(2_000);
+    assertThat(ServerGateway.of(director.view(), marked, server))
+        .extracting("address")
+        .isEqualTo(Blocks.ip("10.0.0.1"));
   }
 
   @Test
