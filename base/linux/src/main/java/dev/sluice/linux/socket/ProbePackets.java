@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
  */
 public final class ProbePackets {
   public static final int ETHERNET_BYTES = 14;
+  public static final int ETHER_TYPE_ARP = 0x0806;
   public static final int TCP_BYTES = 20;
   public static final int TCP = 6;
   public static final int ICMPV6 = 58;
@@ -77,6 +78,25 @@ public final class ProbePackets {
         .put(from.bytes())
         .putShort(type)
         .put(packet)
+        .position();
+  }
+
+  /**
+   * Writes the frame of an ARP probe (RFC 5227 section 1.1), and returns the frame's length. Its
+   * sender is 0.0.0.0, so no ARP cache changes.
+   */
+  public static int arpProbe(
+      MacAddress from, MacAddress to, Inet4Address target, MemorySegment out) {
+    return out.asByteBuffer()
+        .put(to.bytes())
+        .put(from.bytes())
+        .putShort((short) ETHER_TYPE_ARP)
+        // Hardware Ethernet, protocol IPv4, address lengths 6 and 4, operation request.
+        .putLong(0x0001_0800_0604_0001L)
+        .put(from.bytes())
+        // The sender's IP address, and the target's MAC address.
+        .put(new byte[10])
+        .put(target.getAddress())
         .position();
   }
 

@@ -3,6 +3,7 @@ package dev.sluice.vrrp.driver;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.linux.socket.PacketSocket;
+import dev.sluice.linux.socket.ProbePackets;
 import dev.sluice.linux.socket.SocketFilter;
 import dev.sluice.vrrp.codec.GratuitousArp;
 import dev.sluice.vrrp.codec.Ipv4AddressBits;
@@ -26,7 +27,6 @@ final class SecondPathSocket implements AutoCloseable {
   /** IEEE 802's first EtherType for local use. */
   private static final int ETHER_TYPE = 0x88b5;
 
-  private static final int ETHER_TYPE_ARP = 0x0806;
   private static final int SOURCE_MAC_OFFSET = 6;
   private static final int LENGTH_OFFSET = 14;
   private static final int DATAGRAM_OFFSET = 16;
@@ -71,7 +71,7 @@ final class SecondPathSocket implements AutoCloseable {
     this.path = path;
     datagrams = Listener.open(path, ETHER_TYPE, loop, onReadable);
     try {
-      arp = Listener.open(path, ETHER_TYPE_ARP, loop, onReadable);
+      arp = Listener.open(path, ProbePackets.ETHER_TYPE_ARP, loop, onReadable);
     } catch (RuntimeException e) {
       datagrams.close();
       throw e;
@@ -105,11 +105,9 @@ final class SecondPathSocket implements AutoCloseable {
     int _ = datagrams.socket.send(path.ifindex(), out, DATAGRAM_OFFSET + length);
   }
 
-  /** Asks who has an address. The sender is 0.0.0.0 (RFC 5227), so no ARP cache changes. */
+  /** Asks by ARP who has an address. */
   void probe(MacAddress from, Inet4Address target) {
-    int length = GratuitousArp.encode(from.bytes(), target, out);
-    // The sender's IP address, and the target's MAC address that follows it.
-    out.asSlice(ARP_SENDER_OFFSET, 10).fill((byte) 0);
+    int length = ProbePackets.arpProbe(from, MacAddress.BROADCAST, target, out);
     int _ = arp.socket.send(path.ifindex(), out, length);
   }
 

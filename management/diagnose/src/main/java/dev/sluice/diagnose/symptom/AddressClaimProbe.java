@@ -17,7 +17,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +27,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class AddressClaimProbe {
   private static final long TIMEOUT_NANOS = 400_000_000L;
-  private static final long POLL_NANOS = 5_000_000L;
 
   private AddressClaimProbe() {}
 
@@ -67,7 +65,7 @@ final class AddressClaimProbe {
     boolean ipv6 =
         soliciting != null && addresses.stream().anyMatch(Inet6Address.class::isInstance);
     try (var arena = Arena.ofConfined();
-        var arp = PacketSocket.listen(link.index(), AddressProbeCodec.ARP);
+        var arp = PacketSocket.listen(link.index(), ProbePackets.ETHER_TYPE_ARP);
         var ndp = ipv6 ? RawIpSocket.open(RawIpSocket.Family.IPV6, ProbePackets.ICMPV6) : null) {
       if (ndp != null && solicitor != null) {
         ndp.bindDevice(solicitor.link().name());
@@ -78,11 +76,8 @@ final class AddressClaimProbe {
       MemorySegment frame = arena.allocate(2048, 8);
       for (InetAddress address : addresses) {
         if (address instanceof Inet4Address ipv4) {
-          int length = AddressProbeCodec.writeArp(from, ipv4, frame);
-          if (only != null) {
-            AddressProbeCodec.put(frame, 0, only.bytes());
-          }
-          int _ = arp.send(link.index(), frame, length);
+          MacAddress to = only == null ? MacAddress.BROADCAST : only;
+          int _ = arp.send(link.index(), frame, ProbePackets.arpProbe(from, to, ipv4, frame));
         } else if (only != null && solicitor != null && soliciting != null) {
           int length =
               AddressProbeCodec.writeUnicastSolicitation(
@@ -94,15 +89,18 @@ final class AddressClaimProbe {
         }
       }
       Set<InetAddress> asked = new HashSet<>(addresses);
-      long end = System.nanoTime() + TIMEOUT_NANOS;
-      while (System.nanoTime() - end < 0) {
-        Claim claim = next(arp, ndp, frame);
-        if (claim == null) {
-          LockSupport.parkNanos(POLL_NANOS);
-        } else if (asked.contains(claim.address()) && !localMacs.contains(claim.mac())) {
-          claims.computeIfAbsent(claim.address(), _ -> new HashSet<>()).add(claim.mac());
-        }
-      }
+      ReplyPoller.poll(
+          TIMEOUT_NANOS,
+          () -> true,
+          () -> {
+            Claim claim = next(arp, ndp, frame);
+            if (claim != null
+                && asked.contains(claim.address())
+                && !localMacs.contains(claim.mac())) {
+              claims.computeIfAbsent(claim.address(), _ -> new HashSet<>()).add(claim.mac());
+            }
+            return claim != null;
+          });
     }
     return claims;
   }

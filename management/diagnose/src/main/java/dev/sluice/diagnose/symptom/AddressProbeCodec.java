@@ -5,21 +5,19 @@ import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import dev.sluice.linux.MacAddress;
 import dev.sluice.linux.socket.ProbePackets;
 import java.lang.foreign.MemorySegment;
-import java.net.Inet4Address;
 import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes the packets that ask for the owner of an IP address, and decodes the replies. {@link
- * AddressClaimProbe} sends and receives them. The requests are an ARP probe (RFC 5227 section 1.1)
- * and an ordinary neighbor solicitation, whose replies go to this host alone.
+ * AddressClaimProbe} sends and receives them. The requests are {@link ProbePackets#arpProbe} and an
+ * ordinary neighbor solicitation, whose replies go to this host alone.
  *
  * <p>The solicitation of duplicate address detection, which has no source address, must not be
  * used. Its reply goes to all nodes and overrides their neighbor entries (RFC 4861 section 7.2.4),
  * so a killed master that still has the address would draw the clients back.
  */
 final class AddressProbeCodec {
-  static final int ARP = 0x0806;
   static final int NDP_HOP_LIMIT = 255;
   private static final int ARP_BYTES = 42;
   private static final int NDP_BYTES = 32;
@@ -31,18 +29,6 @@ final class AddressProbeCodec {
 
   /** A machine's claim to an address. */
   record Claim(InetAddress address, MacAddress mac) {}
-
-  /** Writes the frame of an ARP probe; returns its length in bytes. */
-  static int writeArp(MacAddress from, Inet4Address about, MemorySegment out) {
-    out.fill((byte) 0);
-    put(out, 0, MacAddress.BROADCAST.bytes());
-    put(out, 6, from.bytes());
-    // EtherType ARP, hardware Ethernet, protocol IPv4, address lengths 6 and 4, operation request.
-    put(out, 12, new byte[] {8, 6, 0, 1, 8, 0, 6, 4, 0, 1});
-    put(out, 22, from.bytes());
-    put(out, 38, about.getAddress());
-    return ARP_BYTES;
-  }
 
   /**
    * Writes the ICMPv6 message of a solicitation; returns its length in bytes. The kernel adds the
@@ -110,7 +96,7 @@ final class AddressProbeCodec {
     return MacAddress.of(frame.asSlice(at, 6).toArray(JAVA_BYTE));
   }
 
-  static void put(MemorySegment out, int at, byte[] bytes) {
+  private static void put(MemorySegment out, int at, byte[] bytes) {
     MemorySegment.copy(bytes, 0, out, JAVA_BYTE, at, bytes.length);
   }
 }

@@ -18,7 +18,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +39,6 @@ final class DirectRoutingSynProbe {
 
   private static final long REPLY_NANOS = 1_000_000_000L;
   private static final long MIN_WAIT_NANOS = 300_000_000L;
-  private static final long POLL_NANOS = 5_000_000L;
   private static final byte DEFAULT_TTL = 64;
   private static final int WINDOW = 0x4000;
   static final int SYN = 2;
@@ -100,19 +99,21 @@ final class DirectRoutingSynProbe {
       long begin = System.nanoTime();
       // Wait for a minimum time: the server replies to the probe at once, but a reply to a client
       // may arrive first.
-      while (System.nanoTime() - begin < MIN_WAIT_NANOS
-          || (System.nanoTime() - begin < timeoutNanos
-              && replies.values().stream().anyMatch(r -> r.compareTo(open) <= 0))) {
-        int length = socket.receive(frame);
-        if (length <= 0) {
-          LockSupport.parkNanos(POLL_NANOS);
-          continue;
-        }
-        Segment segment = read(frame, length, ipv4);
-        if (segment != null) {
-          requests.forEach(q -> onSegment(segment, q, replies, socket, frame));
-        }
-      }
+      BooleanSupplier isWaiting =
+          () ->
+              System.nanoTime() - begin < MIN_WAIT_NANOS
+                  || replies.values().stream().anyMatch(r -> r.compareTo(open) <= 0);
+      ReplyPoller.poll(
+          timeoutNanos,
+          isWaiting,
+          () -> {
+            int length = socket.receive(frame);
+            Segment segment = length > 0 ? read(frame, length, ipv4) : null;
+            if (segment != null) {
+              requests.forEach(q -> onSegment(segment, q, replies, socket, frame));
+            }
+            return length > 0;
+          });
     }
     return Map.copyOf(replies);
   }

@@ -17,7 +17,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * Tests whether packets that direct routing sends to a real server come back to this director,
@@ -31,7 +30,6 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class ForwardingLoopProbe {
   private static final long TIMEOUT_NANOS = 300_000_000L;
-  private static final long POLL_NANOS = 5_000_000L;
   private static final int TOKEN_BYTES = 8;
   private static final int ICMP_BYTES = 8 + TOKEN_BYTES;
   private static final byte TTL = 2;
@@ -71,18 +69,17 @@ final class ForwardingLoopProbe {
           int _ = socket.send(q.ifindex, frame, write(q, token, frame));
         }
       }
-      long end = System.nanoTime() + TIMEOUT_NANOS;
-      while (System.nanoTime() - end < 0) {
-        int length = socket.receive(frame);
-        if (length <= 0) {
-          LockSupport.parkNanos(POLL_NANOS);
-          continue;
-        }
-        DirectServer about = sent.get(token(frame, length, ipv4));
-        if (about != null) {
-          returned.add(about);
-        }
-      }
+      ReplyPoller.poll(
+          TIMEOUT_NANOS,
+          () -> true,
+          () -> {
+            int length = socket.receive(frame);
+            DirectServer about = length > 0 ? sent.get(token(frame, length, ipv4)) : null;
+            if (about != null) {
+              returned.add(about);
+            }
+            return length > 0;
+          });
     }
     return returned;
   }

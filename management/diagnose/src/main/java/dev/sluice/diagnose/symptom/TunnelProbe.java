@@ -25,7 +25,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +40,6 @@ import org.jspecify.annotations.Nullable;
 public final class TunnelProbe {
   private static final int ATTEMPTS = 3;
   private static final long TIMEOUT_NANOS = 1_000_000_000L;
-  private static final long POLL_NANOS = 5_000_000L;
   private static final int FIRST_SOURCE_PORT = 32_768;
   private static final int SOURCE_PORTS = 28_000;
 
@@ -132,18 +130,22 @@ public final class TunnelProbe {
               FailingServerProbe.SYN_SEQUENCE,
               DirectRoutingSynProbe.SYN);
         }
-        long deadline = System.nanoTime() + TIMEOUT_NANOS;
-        while (!pending.isEmpty() && System.nanoTime() - deadline < 0) {
-          int length = socket.receive(frame);
-          if (length <= 0) {
-            LockSupport.parkNanos(POLL_NANOS);
-            continue;
-          }
-          onReply(DirectRoutingSynProbe.read(frame, length, ipv4), pending, results);
-          // A device such as WireGuard's delivers the packet without an Ethernet header.
-          onReply(
-              DirectRoutingSynProbe.read(buffer, ETHERNET_BYTES + length, ipv4), pending, results);
-        }
+        ReplyPoller.poll(
+            TIMEOUT_NANOS,
+            () -> !pending.isEmpty(),
+            () -> {
+              int length = socket.receive(frame);
+              if (length <= 0) {
+                return false;
+              }
+              onReply(DirectRoutingSynProbe.read(frame, length, ipv4), pending, results);
+              // A device such as WireGuard's delivers the packet without an Ethernet header.
+              onReply(
+                  DirectRoutingSynProbe.read(buffer, ETHERNET_BYTES + length, ipv4),
+                  pending,
+                  results);
+              return true;
+            });
       }
     }
     pending.values().forEach(target -> results.put(target, Direct.SILENT));

@@ -14,10 +14,13 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -66,6 +69,47 @@ class AddressClaimProbeTest {
     } finally {
       run("netns delete " + NAMESPACE);
     }
+  }
+
+  @Test
+  void aStarvedThreadReadsTheRepliesThatHaveWaited() throws Exception {
+    assumeTrue(Capabilities.has(Capability.SYS_ADMIN), "network namespaces need root");
+    assumeTrue(Files.isExecutable(Path.of(IP)), "needs iproute2");
+    run("netns add " + NAMESPACE);
+    try {
+      ip("link add name asking up type veth peer name neighbor");
+      ip("link set neighbor up");
+      ip("address add 192.0.2.1/24 dev neighbor");
+      ip("address add 192.0.2.2/24 dev neighbor");
+      while (askForTwo(Set.of()).size() < 2) {
+        Thread.sleep(10); // The kernel notices a carrier up to a second later.
+      }
+      Set<MacAddress> slow =
+          new HashSet<>() {
+            @Override
+            public boolean contains(Object mac) {
+              LockSupport.parkNanos(500_000_000L);
+              return false;
+            }
+          };
+      assertThat(askForTwo(slow)).hasSize(2);
+    } finally {
+      run("netns delete " + NAMESPACE);
+    }
+  }
+
+  private static Map<InetAddress, Set<MacAddress>> askForTwo(Set<MacAddress> localMacs)
+      throws Exception {
+    var two = List.of(InetAddress.ofLiteral("192.0.2.1"), InetAddress.ofLiteral("192.0.2.2"));
+    return NetworkNamespace.in(
+        NetworkNamespace.named(NAMESPACE),
+        () -> {
+          try (var netlink = RtnetlinkClient.open()) {
+            Link link =
+                netlink.links().stream().filter(l -> l.name().equals("asking")).toList().getFirst();
+            return AddressClaimProbe.probe(link, null, two, localMacs);
+          }
+        });
   }
 
   private static Map<InetAddress, Set<MacAddress>> ask(String device) {

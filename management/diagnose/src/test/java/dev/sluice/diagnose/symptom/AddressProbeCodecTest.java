@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.diagnose.symptom.AddressProbeCodec.Claim;
 import dev.sluice.linux.MacAddress;
+import dev.sluice.linux.socket.ProbePackets;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.net.Inet4Address;
@@ -28,8 +29,9 @@ class AddressProbeCodecTest {
   @Test
   void anArpProbeNamesNoSender() {
     assertThat(
-            written(
-                out -> AddressProbeCodec.writeArp(MAC, Inet4Address.ofLiteral("192.0.2.1"), out)))
+            written(out ->
+                ProbePackets.arpProbe(
+                    MAC, MacAddress.BROADCAST, Inet4Address.ofLiteral("192.0.2.1"), out)))
         .isEqualTo(
             "ffffffffffff"
                 + "020000000007"
