@@ -20,6 +20,12 @@ public final class SecondPathRule {
   /** After this many advert intervals without a sign, another master counts as gone. */
   private static final int OTHER_MASTER_INTERVALS = 3;
 
+  /**
+   * How much later than this director a master may get the same link back. The kernel's
+   * notification, a network manager and duplicate address detection each take a second or more.
+   */
+  private static final long LINK_GRACE_NANOS = 5_000_000_000L;
+
   /** What follows from the state of the interface of the adverts. */
   public enum Verdict {
     /** The interface works. */
@@ -35,17 +41,23 @@ public final class SecondPathRule {
   }
 
   private boolean linkLost;
-  private boolean hadCarrier = true;
+
+  /** The last time at which our own link was down, or may have been. */
+  private long linkDownAtNanos;
+
   private long otherMasterUntilNanos = VrrpTimers.NONE;
   private long probeAtNanos = VrrpTimers.NONE;
 
-  /** Creates the rule for an instance whose interface works. */
-  public SecondPathRule() {}
+  /** Creates the rule for an instance whose interface works, perhaps only since this moment. */
+  public SecondPathRule(long nowNanos) {
+    linkDownAtNanos = nowNanos;
+  }
 
   /** Records whether the interface of the adverts has failed. */
   public void setLinkLost(boolean lost, long intervalNanos, long nowNanos) {
     if (lost != linkLost) {
       linkLost = lost;
+      linkDownAtNanos = nowNanos;
       otherMasterUntilNanos = VrrpTimers.NONE;
       // A master that goes into FAULT for the same cable needs a moment to remove its VIPs. The
       // first probe still comes long before a backup's timer expires.
@@ -57,8 +69,10 @@ public final class SecondPathRule {
    * Records the carrier as it was read after a master had lost its own. The two ends of a cut cable
    * are notified at different times, and the later one must not take over meanwhile.
    */
-  public void onCarrierRead(boolean carrier) {
-    hadCarrier = carrier;
+  public void onCarrierRead(boolean carrier, long nowNanos) {
+    if (!carrier) {
+      linkDownAtNanos = nowNanos;
+    }
   }
 
   /**
@@ -76,7 +90,8 @@ public final class SecondPathRule {
   /**
    * Records a copy from the second path, and returns whether its advert counts in the election. The
    * advert of a less fit master does not, so that this director takes over as it would without a
-   * second path.
+   * second path. But a master without its link is no less fit if our own link has just been down,
+   * because the two ends of a cable fail and recover at different times.
    */
   public boolean onCopy(
       Fitness sender, boolean ineligible, int priority, long intervalNanos, long nowNanos) {
@@ -85,12 +100,11 @@ public final class SecondPathRule {
     } else {
       onOtherMaster(intervalNanos, nowNanos);
     }
-    return !sender.isWorseThan(fitness(ineligible)) || (sender == Fitness.LINK_LOST && !hadCarrier);
+    return !sender.isWorseThan(fitness(ineligible))
+        || (sender == Fitness.LINK_LOST && nowNanos - linkDownAtNanos < LINK_GRACE_NANOS);
   }
 
-  /**
-   * Records a sign of another master, such as an ARP answer for the VIP from an unknown machine.
-   */
+  /** Records a sign of another master, such as a peer's ARP answer for the VIP. */
   public void onOtherMaster(long intervalNanos, long nowNanos) {
     if (linkLost) {
       otherMasterUntilNanos = nowNanos + OTHER_MASTER_INTERVALS * intervalNanos;

@@ -18,7 +18,6 @@ import dev.sluice.vrrp.copy.AdvertCopySession;
 import dev.sluice.vrrp.copy.AdvertCopySettings;
 import dev.sluice.vrrp.copy.AdvertDeduplicator;
 import dev.sluice.vrrp.copy.SecondPathProofs;
-import dev.sluice.vrrp.copy.SecondPathProofs.Answer;
 import dev.sluice.vrrp.copy.SecondPathRule;
 import dev.sluice.vrrp.copy.SecondPathRule.Verdict;
 import dev.sluice.vrrp.machine.VrrpMachineEvent;
@@ -60,7 +59,7 @@ final class SecondPathTransport {
     /** Treats all that arrives on the adverts' interface as direct, also the copies over UDP. */
     final AdvertDeduplicator arrivals = new AdvertDeduplicator();
 
-    private final SecondPathRule rule = new SecondPathRule();
+    private final SecondPathRule rule = new SecondPathRule(System.nanoTime());
     private List<Peer> peers = List.of();
 
     /** The VIP for which ARP probes ask, or null if the instance has none with IPv4. */
@@ -375,7 +374,8 @@ final class SecondPathTransport {
       case AdvertCopyMessage.Reply reply -> {
         if (guard.acceptReply(reply, now)) {
           peer.mac = from;
-          onAnswer(peer, Answer.REPLY);
+          proofs.onReply(peer.path.device(), peer.path.peer(), now);
+          List.copyOf(peer.instances).forEach(this::applyVerdict);
         }
       }
       case AdvertCopyMessage.Copy copy -> {
@@ -390,11 +390,6 @@ final class SecondPathTransport {
     }
   }
 
-  private void onAnswer(Peer peer, Answer answer) {
-    proofs.onAnswer(peer.path.device(), peer.path.peer(), answer, System.nanoTime());
-    List.copyOf(peer.instances).forEach(this::applyVerdict);
-  }
-
   private void onCopy(RunningInstance instance, Fitness sender, long arrivalNanos) {
     InstancePath state = instance.secondPath;
     InetAddress source = decoder.source();
@@ -402,7 +397,8 @@ final class SecondPathTransport {
     long interval = CopiedAdvert.intervalNanos(decoder);
     boolean ineligible = isIneligible(instance);
     if (sender == Fitness.LINK_LOST && state.applied == Verdict.LINKED) {
-      engine.networkMonitor.readCarrier(instance.ifindex, state.rule::onCarrierRead);
+      engine.networkMonitor.readCarrier(
+          instance.ifindex, carrier -> state.rule.onCarrierRead(carrier, System.nanoTime()));
     }
     boolean counts = state.rule.onCopy(sender, ineligible, priority, interval, arrivalNanos);
     applyVerdict(instance);
@@ -424,20 +420,15 @@ final class SecondPathTransport {
   }
 
   private void onArp(Peer peer, InetAddress sender, MacAddress from) {
-    // Linux answers for its addresses on all interfaces, so a second card may answer our probe.
-    if (engine.interfaces.links().stream().anyMatch(link -> from.equals(link.mac()))) {
-      return;
-    }
+    long now = System.nanoTime();
     if (sender.equals(peer.path.peer())) {
-      onAnswer(peer, Answer.ARP);
+      proofs.onArp(peer.path.device(), sender, from, now);
     }
-    for (RunningInstance instance : List.copyOf(peer.instances)) {
-      InstancePath state = instance.secondPath;
-      // If the sender can be a peer that answers, its copies decide.
-      if (sender.equals(state.vip)
-          && !state.peers.stream().allMatch(Peer::isAnswering)
-          && state.peers.stream().noneMatch(p -> p.isAnswering() && from.equals(p.mac))) {
-        state.rule.onOtherMaster(intervalNanos(instance), System.nanoTime());
+    if (proofs.trustsArp(peer.path.device(), peer.path.peer(), from)) {
+      for (RunningInstance instance : List.copyOf(peer.instances)) {
+        if (sender.equals(instance.secondPath.vip)) {
+          instance.secondPath.rule.onOtherMaster(intervalNanos(instance), now);
+        }
         applyVerdict(instance);
       }
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.vrrp.copy.AdvertCopyMessage.Fitness;
 import dev.sluice.vrrp.copy.SecondPathRule.Verdict;
 import dev.sluice.vrrp.machine.VrrpTimers;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -12,8 +13,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** V-98 and V-99. */
 class SecondPathRuleTest {
   private static final long INTERVAL = 100;
+  private static final long GRACE = 5_000_000_000L;
 
-  private final SecondPathRule rule = new SecondPathRule();
+  private final SecondPathRule rule = new SecondPathRule(-GRACE);
 
   @Test
   void aLostLinkIsAFaultWithoutProof() {
@@ -26,8 +28,19 @@ class SecondPathRuleTest {
   @Test
   void aMasterWithoutItsLinkCountsIfOurCarrierIsGoneBeforeTheKernelSaysSo() {
     assertThat(rule.onCopy(Fitness.LINK_LOST, false, 150, INTERVAL, 0)).isFalse();
-    rule.onCarrierRead(false);
+    rule.onCarrierRead(false, 10);
     assertThat(rule.onCopy(Fitness.LINK_LOST, false, 150, INTERVAL, 100)).isTrue();
+  }
+
+  @Test
+  void aMasterHasFiveSecondsToGetItsLinkBackAfterOursOrAfterOurStart() {
+    rule.setLinkLost(true, INTERVAL, -GRACE);
+    rule.setLinkLost(false, INTERVAL, 0);
+    for (SecondPathRule each : List.of(rule, new SecondPathRule(0))) {
+      each.onCarrierRead(true, 10);
+      assertThat(each.onCopy(Fitness.LINK_LOST, false, 150, INTERVAL, GRACE - 1)).isTrue();
+      assertThat(each.onCopy(Fitness.LINK_LOST, false, 150, INTERVAL, GRACE)).isFalse();
+    }
   }
 
   @Test

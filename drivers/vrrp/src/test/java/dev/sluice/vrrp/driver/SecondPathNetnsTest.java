@@ -155,6 +155,46 @@ class SecondPathNetnsTest {
   }
 
   @Test
+  void aRepairedCableMovesNothingWhileTheMasterWaitsForItsAddress() {
+    startPair(instance("web", 51, VIP, ""));
+    links("down", 1, 2);
+    TestNet.all(first.namespace, "address flush dev eth1");
+    await(second, Verdict.CONTINUES);
+    links("up", 1, 2);
+    await(second, Verdict.LINKED);
+    long enough = first.counter(VrrpCounter.ADVERT_SENT) + 8;
+    TestNet.await(
+        "adverts or a takeover",
+        () -> first.counter(VrrpCounter.ADVERT_SENT) >= enough || !first.has(VIP),
+        first::instance);
+    TestNet.all(first.namespace, "address add 10.78.0.1/24 dev eth1");
+    await(first, Verdict.LINKED);
+    assertThat(second.counter(VrrpCounter.BECAME_MASTER)).isZero();
+  }
+
+  /** A peer without a second path is known only by its answers to ARP. */
+  @ParameterizedTest
+  @ValueSource(strings = {"", "interface eth1"})
+  void theSurvivorIgnoresAServerThatAnswersArpForTheVip(String lineOfPeer) {
+    TestNet.all(net.host(3), "address add " + VIP + "/32 dev lo");
+    start(second, instance("web", 51, VIP, lineOfPeer));
+    second.await(VrrpState.MASTER);
+    start(first, instance("web", 51, VIP, ""));
+    first.await(VrrpState.MASTER);
+    awaitMore(first, VrrpCounter.ADVERT_SENT, 6);
+    net.cable(2, false);
+    links("down", 1, 2);
+    // The peer counts as answering for three more seconds.
+    long enough = first.counter(VrrpCounter.ADVERT_SENT) + 25;
+    TestNet.await(
+        "adverts or a fault",
+        () -> first.counter(VrrpCounter.ADVERT_SENT) >= enough || !first.has(VIP),
+        first::instance);
+    assertThat(path(first).verdict()).isEqualTo(Verdict.CONTINUES);
+    assertThat(first.counter(VrrpCounter.RELEASED_MASTER)).isZero();
+  }
+
+  @Test
   void aMasterThatAloneLosesItsLinkLeavesTheVipToThePeerWhileThatLives() {
     startPair(instance("web", 51, VIP, "nopreempt"));
     links("down", 1);
