@@ -69,9 +69,18 @@ final class ClusterTest {
   private static @Nullable String secondPath(String instanceLine, String rest) {
     String text =
         FILE.replace("10/24", "10/24 dev eth0")
+            .replace("192.0.2.21", "198.51.100.21")
             .replace("#instance", instanceLine)
             .replace("#end", rest.replace(';', '\n'));
     return load(text, "192.0.2.12").configuration().vrrpInstances().getFirst().link().secondPath();
+  }
+
+  @Test
+  void theNetworkOfTheServersIsNoCableBetweenTheDirectors() {
+    String service = "virtual_server 192.0.2.10 443 {;lb_kind DR;real_server %s 443 { };};";
+    assertThat(secondPath("", service.formatted("192.0.2.22"))).isNull();
+    assertThat(secondPath("", service.formatted("192.0.2.11"))).as("a director").isEqualTo("eth0");
+    assertThat(secondPath("", service.formatted("192.0.2.12"))).as("this one").isEqualTo("eth0");
   }
 
   @Test
@@ -87,7 +96,8 @@ final class ClusterTest {
     assertThat(secondPath("", other.formatted("", "10.0.0.1 dev eth2") + group)).isEqualTo("eth0");
     // Only a cluster has a second path, so the expansion can just mention it.
     assertThat(
-            ConfigFile.ofText("x", FILE.replace("10/24", "10/24 dev eth0"))
+            ConfigFile.ofText(
+                    "x", FILE.replace("10/24", "10/24 dev eth0").replace("0.2.21", "0.3.21"))
                 .expand(machine("192.0.2.12")))
         .contains("interface eth1", "second path on eth0");
   }

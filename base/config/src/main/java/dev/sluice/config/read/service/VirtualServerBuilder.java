@@ -5,6 +5,7 @@ import static dev.sluice.config.read.service.BasicServiceKeywords.MATCH;
 import static dev.sluice.config.read.service.BasicServiceKeywords.PROTOCOL;
 
 import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.table.BlockValues;
 import dev.sluice.config.table.ParsedValues;
@@ -15,6 +16,7 @@ import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -112,6 +114,13 @@ public final class VirtualServerBuilder extends BlockValues {
   /** Returns whether the block's first line names this address. */
   public boolean hasAddress(InetAddress address) {
     return head instanceof Head.Address named && named.address().equals(address);
+  }
+
+  /** Returns the addresses of the real servers. */
+  public Stream<InetAddress> serverAddresses() {
+    return cached == null
+        ? reals.stream().map(real -> real.address)
+        : cached.server().realServers().stream().map(RealServer::address);
   }
 
   /** Returns whether a firewall mark selects the service's packets. */

@@ -21,9 +21,11 @@ import static dev.sluice.config.read.vrrp.SyncGroupKeywords.MEMBERS;
 
 import dev.sluice.config.HostAddress;
 import dev.sluice.config.model.address.VirtualAddress;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.vrrp.UnicastPeer;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.read.cluster.LocalDirector;
+import dev.sluice.config.read.service.VirtualServerBuilder;
 import dev.sluice.config.table.ParseContext;
 import dev.sluice.config.table.ParsedValues;
 import dev.sluice.config.text.ConfigToken;
@@ -69,6 +71,7 @@ public final class ClusterInstanceDefaults {
 
   private final LocalDirector localDirector;
   private final List<SyncGroupBuilder> groups;
+  private final List<VirtualServerBuilder> services;
   private final ParsedValues global;
   private final ParseContext context;
 
@@ -76,6 +79,7 @@ public final class ClusterInstanceDefaults {
       LocalDirector localDirector, ConfigurationBuilder config, ParseContext context) {
     this.localDirector = localDirector;
     this.groups = config.syncGroups;
+    this.services = config.virtualServers;
     this.global = config.global;
     this.context = context;
   }
@@ -99,6 +103,9 @@ public final class ClusterInstanceDefaults {
             .filter(b -> !b.addresses.isEmpty() && !b.has(USE_VMAC) && !b.has(USE_IPVLAN))
             .map(b -> b.name)
             .collect(Collectors.toSet());
+    if (candidates.isEmpty() || hasServersOnDirectorInterface()) {
+      return;
+    }
     for (VrrpInstanceBuilder b : instances) {
       // The adverts of any other member would keep the group from a peer that still has its link.
       if (!localDirector.peers().isEmpty()
@@ -112,6 +119,23 @@ public final class ClusterInstanceDefaults {
                 b, "# with the cluster block, adverts have a second path on " + b.secondPath);
       }
     }
+  }
+
+  /**
+   * Returns whether the adverts share their network with real servers. Their silence must then move
+   * the VIP, because the master may have lost the servers, and no probe runs without sync.
+   */
+  private boolean hasServersOnDirectorInterface() {
+    List<Net> networks =
+        context.environment().hostAddresses().stream()
+            .filter(own -> own.interfaceName().equals(localDirector.interfaceName()))
+            .map(own -> Net.around(own.address(), own.prefixLength()))
+            .toList();
+    return services.stream()
+        .flatMap(VirtualServerBuilder::serverAddresses)
+        .filter(server -> networks.stream().anyMatch(network -> network.contains(server)))
+        .anyMatch(server ->
+            !server.equals(localDirector.address()) && !localDirector.others().contains(server));
   }
 
   private static Stream<String> devicesOfVips(VrrpInstanceBuilder b) {
