@@ -36,7 +36,7 @@ final class HistoryDirector {
   /** When a sweep last moved entries for a resize. */
   long rehashedAt;
 
-  /** Runs when a message names another server for a client, or an earlier connection of a port. */
+  /** Runs when a message names a client's former server, or an earlier connection of a port. */
   @Nullable Runnable onContradiction;
 
   private final Map<HistoryPast.ClientEnd, SyncedConnection> newestByPort = new HashMap<>();
@@ -191,9 +191,13 @@ final class HistoryDirector {
     SyncedConnection newest =
         newestByPort.merge(History.endOf(c), c, (a, b) -> a.stamp() > b.stamp() ? a : b);
     SyncedConnection template = templates.getOrDefault(c.clientLow(), c);
+    int server = c.server().real().address().getAddress()[3];
+    boolean namesFormerServer =
+        c.state().isHandshake()
+            && !template.server().equals(c.server())
+            && history.judge.events.wasDrained(server, time.now(), time.now());
     if (onContradiction != null
-        && (newest.stamp() > c.stamp() + MILLI / 100
-            || (c.state().isHandshake() && !template.server().equals(c.server())))) {
+        && (namesFormerServer || newest.stamp() > c.stamp() + MILLI / 100)) {
       onContradiction.run();
     }
   }
