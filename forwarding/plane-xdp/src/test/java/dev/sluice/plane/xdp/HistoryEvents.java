@@ -43,6 +43,10 @@ final class HistoryEvents {
         () -> {
           if (master.peer().onContradiction != null) {
             master.peer().onContradiction = null;
+            // During a drain, a template that names the drained server again would not be used.
+            List.of(history.a, history.b).forEach(director -> director.drain(0));
+            past.onUndrain(drained);
+            drained = 0;
             crash(master, () -> next(0, done));
           }
         };

@@ -11,6 +11,7 @@ import dev.sluice.plane.xdp.HistoryPast.Move;
 import dev.sluice.plane.xdp.HistoryPast.Period;
 import dev.sluice.plane.xdp.ModelConnection.Ending;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -223,9 +224,7 @@ final class HistoryJudge {
         predecessors(c).findAny().isEmpty()
             ? Math.min(c.endedAt, c.serverResetAt)
             : c.firstSegments.getOrDefault(cutOff.plane(), c.endedAt);
-    return !(c.openers.keySet().equals(self)
-            && c.firstSegments.keySet().equals(self)
-            && !spansMove(c))
+    return !(isOpenedOnlyAt(c, cutOff) && c.firstSegments.keySet().equals(self) && !spansMove(c))
         && lacksCopy(c, cutOff)
         && (events.missesRecord(c, cutOff.plane(), needed)
             || stalePredecessors(c)
@@ -241,6 +240,10 @@ final class HistoryJudge {
             .anyMatch(first ->
                 lacksCopy(c, first)
                     && c.firstSegments.getOrDefault(first.plane(), Long.MAX_VALUE) > second.at());
+  }
+
+  private static boolean isOpenedOnlyAt(ModelConnection c, Move move) {
+    return c.openers.keySet().equals(Set.of(move.plane()));
   }
 
   private boolean spansMove(ModelConnection c) {
@@ -326,7 +329,7 @@ final class HistoryJudge {
       ModelConnection before = previous.get(c.client);
       // A handshake that has stayed with a drained server says nothing about the client's session.
       if (before != null
-          && c.openedAt < before.openedAt
+          && Collections.min(c.openers.values()) < Collections.min(before.openers.values())
           && events.wasDrained(c.server, c.openedAt, c.establishedAt)) {
         continue;
       }
@@ -353,9 +356,7 @@ final class HistoryJudge {
     ModelConnection earliest = c.openedAt < first.openedAt ? c : first;
     long since = Math.min(before.openedAt, c.openedAt);
     long until = Math.max(before.answeredAt, c.answeredAt);
-    // Either server: handshakes that overtake each other make a move look like one in reverse.
-    if (events.wasDrained(before.server, since, until)
-        || events.wasDrained(c.server, since, until)) {
+    if (events.wasDrained(before.server, since, until)) {
       return Excuse.CLIENT_LEAVES_A_DRAINED_SERVER;
     } else if (Stream.of(first, c)
             .flatMap(events::splitsWithHandshakeOf)
@@ -373,7 +374,8 @@ final class HistoryJudge {
     }
     // A record makes a client's first template, but replaces none.
     return events.cutOffs.stream()
-            .filter(m -> (lacksCopy(first, m) || lacksCopy(c, m)) && m.at() < c.answeredAt)
+            .filter(m -> m.at() < c.answeredAt)
+            .filter(m -> lacksCopy(first, m) || (lacksCopy(c, m) && !isOpenedOnlyAt(c, m)))
             .anyMatch(m -> wasMoved || events.missesRecord(first, m.plane(), c.openedAt))
         ? Excuse.LOST_RECORD_BEFORE_A_CRASH
         : null;
