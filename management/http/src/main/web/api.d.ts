@@ -115,6 +115,33 @@ export type ClientRates = {
   blind_spot: string | null;
 };
 
+export type ClusterReport = {
+  directors: Array<ClusterReportDirector>;
+  sites: Array<ClusterReportSite>;
+};
+
+export type ClusterReportDirector = {
+  name: string;
+  here: boolean;
+  site: string | null;
+  state: string;
+  reason: string;
+  version: string | null;
+  revision: number | null;
+  clients: ClusterReportRates | null;
+};
+
+export type ClusterReportRates = {
+  served_per_second: number;
+  failed_per_second: number;
+  unverified_per_second: number;
+};
+
+export type ClusterReportSite = {
+  name: string;
+  clients: ClusterReportRates | null;
+};
+
 export type ConnectionTable = {
   entries: number;
   places: number;
@@ -318,6 +345,7 @@ export type Overview = {
   shares_changes: boolean;
   problem_groups: Array<ProblemGroup>;
   rates_lack: Array<string>;
+  cluster: ClusterReport | null;
 };
 
 export type OverviewDirector = {
@@ -657,6 +685,7 @@ export type StatusReport = {
   revision: number;
   block_count: number;
   rates_lack: Array<string>;
+  cluster: ClusterReport | null;
 };
 
 export type Subject = {

@@ -425,6 +425,18 @@ test("there is an alert while a peer is down or has one, and a critical one come
   assert.deepEqual(alerts(having(group("critical", "shop is down"), fault), fault), [["lb2", "shop is down"], ["", "web is FAULT"]]);
 });
 
+test("a problem that several directors share is one alert", () => {
+  const alerts = (own, ...others) =>
+    troubles({
+      directors: [director("lb1", []), ...others.map((one, i) => director(`lb${i + 2}`, [], { state: peer({ problem_groups: [one] }) }))],
+      problem_groups: own,
+    }).map((one) => [one.peer, toneOf(one)]);
+  const [warning, critical] = [group("warning", "shop"), group("critical", "shop")];
+  assert.deepEqual(alerts([], warning, warning), [["lb2, lb3", "warn"]]);
+  assert.deepEqual(alerts([critical], critical, critical), [["", "bad"]]);
+  assert.deepEqual(alerts([warning], warning, critical), [["lb3", "bad"], ["", "warn"]]);
+});
+
 test("an address without a backup is not healthy", () => {
   const here = director("lb1", [instance(51, "MASTER", ["192.0.2.10"], { name: "web" })]);
   const problem = (...others) => picture(overview([here, ...others]), new Map()).entries[0].problem;

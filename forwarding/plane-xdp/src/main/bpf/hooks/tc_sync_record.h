@@ -205,8 +205,8 @@ static __always_inline bool addr_fits_ipv4(const struct address *a)
 }
 
 /*
- * Replaces a signed record with a struct short_record, if the recipient understands that form and no information is
- * lost. Returns 1 if it has done so.
+ * Replaces a record with a struct short_record, if the recipient understands that form and no information is lost.
+ * Returns 1 if it has done so.
  */
 __noinline int record_shorten(struct record_packet *rpkt)
 {
@@ -352,19 +352,26 @@ __noinline int record_set_sequence(struct record *record, struct sync_recipient 
 	return 0;
 }
 
-/* Sets the record's channel and timestamp, and signs the record with the recipient's key. Always returns 0. */
-__noinline int record_sign(struct record *record, struct sync_recipient *to)
+/* Sets the record's channel and timestamp, and signs it with the recipient's key. Returns 1 if it has shortened it. */
+__noinline int record_seal(struct record_packet *rpkt, struct sync_recipient *to)
 {
-	if (!record || !to)
+	struct record *record;
+
+	if (!rpkt || !to)
 		return 0;
+	record = &rpkt->record;
 	record->channel = to->channel;
-	record->nanos = bpf_ktime_get_ns() + to->clock;
+	record->nanos = clock_now_nanos() + to->clock;
 	if (record->channel & CHANNEL_WITHOUT_STAMPS) {
 		record->conn_stamp = 0;
 		record->signature = siphash(&to->key, &record->channel, RECORD_SIGNED_WORDS - 1);
-	} else {
-		record->signature = siphash(&to->key, &record->channel, RECORD_SIGNED_WORDS);
+		return record_shorten(rpkt);
 	}
+	if (record_shorten(rpkt)) {
+		record->signature = siphash(&to->key, &record->offloaded, SHORT_RECORD_SIGNED_WORDS);
+		return 1;
+	}
+	record->signature = siphash(&to->key, &record->channel, RECORD_SIGNED_WORDS);
 	return 0;
 }
 
@@ -408,8 +415,7 @@ int sluice_record(struct __sk_buff *skb)
 	if (rpkt.record.kind == RECORD_CONNECTION && !record_fill_pending(&rpkt.record))
 		return TC_ACT_SHOT;
 	record_set_sequence(&rpkt.record, to, CTX_FIELD(skb, cb[CB_RECIPIENT]));
-	record_sign(&rpkt.record, to);
-	bytes = record_shorten(&rpkt) ? sizeof(rpkt.shortened) : sizeof(rpkt.record);
+	bytes = record_seal(&rpkt, to) ? sizeof(rpkt.shortened) : sizeof(rpkt.record);
 	if (to->channel & CHANNEL_WITHOUT_STAMPS)
 		bytes -= sizeof(rpkt.record.conn_stamp);
 	record_write_headers(&rpkt, to, bytes);

@@ -287,6 +287,9 @@ static __always_inline int tc_synproxy_handle_synack(struct __sk_buff *skb, __u3
 		pkt_finish(VERDICT_WITHHELD);
 		return TC_ACT_SHOT;
 	}
+	/* The stamp and the record below would pass for those of the client's later connection. */
+	if (lport_is_superseded(lport, true))
+		return TC_ACT_SHOT;
 	server_cookie_store(skb, lport, hdrs->l4);
 	if (synproxy_get_state(proxy) == SYNPROXY_WAITING) {
 		synproxy_report_timestamps(lport, proxy, adj);

@@ -51,6 +51,7 @@ struct early_close {
 };
 
 #define EARLY_CLOSES 2048
+#define SERVER_PORT_HINTS 16384
 
 /* A SipHash key. */
 struct siphash_key {
@@ -82,7 +83,7 @@ struct sync_recipient {
 
 /*
  * The state of connection sync that the programs and the daemon share. The programs write the fields before `spare`
- * and `early_close`, and the daemon writes the rest. A time of 0 means "never".
+ * and the last two, and the daemon writes the rest. A time of 0 means "never".
  */
 struct sync_state {
 	/* The start of the half second in which handshakes are being counted, in jiffies. */
@@ -116,6 +117,8 @@ struct sync_state {
 	struct sync_recipient recipient[MAX_RECIPIENTS];
 	/* The noted segments, by a hash of their flow. */
 	struct early_close early_close[EARLY_CLOSES];
+	/* The server ports of recent local ports, which no connection entry has (lport_publish()). */
+	__u16 server_port_hint[SERVER_PORT_HINTS];
 };
 
 /*
@@ -257,8 +260,8 @@ struct record {
 
 /*
  * The short form of a RECORD_CONNECTION record with IPv4 addresses whose remaining fields are all 0. The fields mean
- * the same as in struct record. The signature is that of the full record, which the recipient restores before it checks
- * the signature.
+ * the same as in struct record. The signature covers the bytes from `offloaded` on, which counts as 0, padded with
+ * zeros to whole words. With CHANNEL_WITHOUT_STAMPS it is that of the full record, which the recipient restores first.
  *
  * Only a recipient with an even channel number gets this form, and 0.4.0 sends it only to such a recipient.
  */
@@ -282,5 +285,6 @@ struct short_record {
 
 /* The number of 64-bit words that the signature covers. */
 #define RECORD_SIGNED_WORDS ((sizeof(struct record) - __builtin_offsetof(struct record, channel)) / 8)
+#define SHORT_RECORD_SIGNED_WORDS (sizeof(struct short_record) / 8)
 
 #endif

@@ -5,7 +5,7 @@ import { whole } from "./words.js";
 
 /** @typedef {import("../api").ProblemGroup} ProblemGroup */
 /** @typedef {import("../api").Overview} Overview */
-/** @typedef {ProblemGroup & {peer: string}} Trouble peer: the director that has it; empty: this one */
+/** @typedef {ProblemGroup & {peer: string}} Trouble peer: the directors that have it; empty: this one */
 
 const RANK = { critical: 0, warning: 1, notice: 2 };
 
@@ -32,6 +32,7 @@ export const countOf = (groups) => groups.reduce((sum, group) => sum + group.cou
 
 /**
  * The alerts, worst first. A peer's problem is one if it is critical, or worse than all of this director's.
+ * A problem that several directors share is one alert.
  * @param {Pick<Overview, "problem_groups" | "directors">} overview
  * @returns {Trouble[]}
  */
@@ -39,8 +40,18 @@ export function troubles({ problem_groups: groups, directors }) {
   const own = groups.map((group) => ({ ...group, peer: "" }));
   const worstHere = Math.min(...own.map(rankOf));
   const others = directors.flatMap(ofPeer).filter((one) => rankOf(one) === RANK.critical || rankOf(one) < worstHere);
-  return [...own, ...others].sort((a, b) => rankOf(a) - rankOf(b));
+  const here = new Set(own.map(keyOf));
+  /** @type {Map<string, Trouble>} */
+  const merged = new Map();
+  for (const one of others.filter((other) => !here.has(keyOf(other)))) {
+    const first = merged.get(keyOf(one));
+    merged.set(keyOf(one), first ? { ...first, peer: [first.peer, one.peer].filter(Boolean).join(", ") } : one);
+  }
+  return [...own, ...merged.values()].sort((a, b) => rankOf(a) - rankOf(b));
 }
+
+/** @param {ProblemGroup} group */
+const keyOf = (group) => `${group.problem.severity} ${lineOf(group)}`;
 
 /**
  * @param {Omit<import("../api").OverviewDirector, "instances">} director

@@ -6,6 +6,7 @@ import { html } from "../html.js";
 import { Chart } from "../parts/chart.js";
 import { Copy } from "../parts/copy.js";
 import { Directors } from "../parts/director.js";
+import { Fleet } from "../parts/fleet.js";
 import { Lines } from "../parts/lines.js";
 import { Mark, State } from "../parts/marks.js";
 import { PoolCard } from "../parts/pool.js";
@@ -59,6 +60,7 @@ export function Cluster() {
         </ul>
       </section>
     </div>
+    ${now.cluster && html`<${Fleet} cluster=${now.cluster} />`}
     <${Chart} />
     ${mayRead.value && html`<${RecentEvents} />`}
   </div>`;

@@ -35,8 +35,8 @@ __noinline int conn_has_foreign_address(struct flow *flow, __u32 real_idx)
 
 /*
  * Returns FLOW_NEW if the flow's entry was deleted, FLOW_EXISTS if the packet continues as usual, or a negated verdict.
- * A client without a valid template gets one for the entry's server. The entries of lost servers have their own rules
- * (conn_leaves_lost_server()).
+ * A client without a valid template gets one for the entry's server, also if it repeats a handshake, from whose record
+ * the peers make that template. The entries of lost servers have their own rules (conn_leaves_lost_server()).
  */
 __noinline int conn_check_reuse(struct conn_request *req)
 {
@@ -44,6 +44,7 @@ __noinline int conn_check_reuse(struct conn_request *req)
 	struct conn *conn;
 	struct real *real;
 	int result = FLOW_EXISTS;
+	bool repeats;
 	__u32 meta;
 
 	if (!req || (req->event != EV_SYN && req->event != EV_INIT) ||
@@ -53,6 +54,8 @@ __noinline int conn_check_reuse(struct conn_request *req)
 	if (!lock)
 		return -VERDICT_CONTENDED;
 	conn = conn_find(TABLE_MAIN, &req->flow, &meta);
+	if (!conn && persist_service(req))
+		conn = conn_find(TABLE_EMBRYONIC, &req->flow, &meta);
 	real = conn ? TABLE_AT(reals, meta) : NULL;
 	if (!real)
 		goto out;
@@ -67,11 +70,12 @@ __noinline int conn_check_reuse(struct conn_request *req)
 		if (age <= config.timeout[ST_SYN_RECV]) {
 			WRITE_ONCE(conn->last_seen, req->flow.now);
 			conn_set_state(conn, meta, ST_SYN_RECV);
-			goto out;
+			meta = READ_ONCE(conn->meta);
 		}
 	}
+	repeats = state_progress(conn_state(meta)) < PROGRESS_OPEN;
 	if (!(real->flags & (REAL_REMOVED | REAL_LOST | REAL_DRAINED)) &&
-	    state_progress(conn_state(meta)) >= PROGRESS_CLOSING &&
+	    (repeats || state_progress(conn_state(meta)) >= PROGRESS_CLOSING) &&
 	    conn_is_usable(conn, meta, req->event, req->flow.now)) {
 		int template_idx = persist_find_template(req);
 
@@ -79,8 +83,8 @@ __noinline int conn_check_reuse(struct conn_request *req)
 			persist_finish_template(req, meta & REAL_MASK);
 		if (template_idx < 0) {
 			result = template_idx;
-		} else if ((!template_idx || template_idx == (meta & REAL_MASK)) &&
-			   !conn_has_foreign_address(&req->flow, meta & REAL_MASK)) {
+		} else if (repeats || ((!template_idx || template_idx == (meta & REAL_MASK)) &&
+				       !conn_has_foreign_address(&req->flow, meta & REAL_MASK))) {
 			result = FLOW_EXISTS;
 		} else if (state_progress(conn_state(meta)) != PROGRESS_CLOSED &&
 			   conn_may_get_duplicate_syn(conn, req->flow.now)) {

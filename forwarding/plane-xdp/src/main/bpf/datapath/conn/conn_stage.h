@@ -232,16 +232,20 @@ static __always_inline bool conn_is_stale_closed(struct conn_request *req, struc
 }
 
 /*
- * Returns whether a client's segment waits for a second, because the other director of a handover would have given a
- * new connection from this port another server. The entry's own connection may be half closed, so it waits no longer.
+ * Returns whether a client's segment waits, because the other director of a handover, or the plane that this one
+ * replaces, would have given a new connection from this port another server. The entry's own connection may be half
+ * closed, so it waits for only a second unless it has been silent.
  */
 static __always_inline bool conn_awaits_successor(struct conn_request *req, struct conn *conn,
 						  __u32 meta, struct real *real)
 {
-	return sync_is_in_handover() && (req->event == EV_ACK || req->event == EV_FIN) &&
-	       state_progress(conn_state(meta)) >= PROGRESS_CLOSING &&
-	       (real->flags & REAL_LOST || !conn_may_get_duplicate_syn(conn, req->flow.now)) &&
-	       sync_wait_track(req->flow.key, req->flow.now, 0);
+	if (!(sync_is_in_handover() || (!DRY_RUN && config.knobs & KNOB_MIGRATING)) ||
+	    (req->event != EV_ACK && req->event != EV_FIN))
+		return false;
+	if (state_progress(conn_state(meta)) < PROGRESS_CLOSING)
+		return sync_awaits_order(conn, req->event, req->flow.now);
+	return !conn_may_get_duplicate_syn(conn, req->flow.now) ||
+	       (real->flags & REAL_LOST && sync_wait_track(req->flow.key, req->flow.now, 0));
 }
 
 /*
@@ -374,6 +378,8 @@ __noinline int conn_lookup_and_update(struct conn_request *req)
 		conn = conn_find(table, &req->flow, &meta);
 		if (!conn)
 			continue;
+		if (req->event == EV_SYN && sync_awaits_order(conn, EV_SYN, req->flow.now))
+			return -VERDICT_AWAITED;
 		if (!conn_is_usable(conn, meta, req->event, req->flow.now))
 			return FLOW_NEW;
 		if (!DRY_RUN && config.features & FEATURE_FNAT && req->event == EV_ACK &&
@@ -383,9 +389,6 @@ __noinline int conn_lookup_and_update(struct conn_request *req)
 			return -VERDICT_PROXIED;
 		index = meta & REAL_MASK;
 		real = TABLE_AT(reals, index);
-		if (req->event == EV_SYN && real && real->flags & REAL_FNAT &&
-		    state_is_established(conn_state(meta)) && sync_awaits_end(conn, req->flow.now))
-			return -VERDICT_AWAITED;
 		if (!real || real->flags & REAL_REMOVED ||
 		    (conn_leaves_lost_server(req, real) && !conn_survives_lost_server(req) &&
 		     !conn_syn_stays_in_drain(req, real, meta)))

@@ -317,6 +317,11 @@ static __always_inline bool state_is_half_open(__u32 state)
 	return state == ST_SYN_RECV || state == ST_SYNACK;
 }
 
+static __always_inline bool state_is_established(__u32 state)
+{
+	return state_is_active(state) && !state_is_half_open(state);
+}
+
 static __always_inline bool svc_has_redispatch(__u32 service_idx)
 {
 	struct service *service = TABLE_AT(services, service_idx);
@@ -358,6 +363,9 @@ static __always_inline bool synproxy_is_active(__u32 service_idx)
 	       (service->flags & (SERVICE_SYNPROXY | SERVICE_SYNPROXY_IDLE)) == SERVICE_SYNPROXY;
 }
 
+/* Added to `side` if the entry was an orphan. That was no end, so a peer's end with the old stamp must still count. */
+#define SIDE_WAS_ORPHAN 0x100
+
 /*
  * Counts a connection that reuses the entry, keeps the stamp ahead of the peers' copies, and flags the entry for
  * connection sync. The entry had `meta`, and now has the state `next`.
@@ -384,7 +392,8 @@ __noinline int conn_note_transition(struct conn *conn, __u32 meta, __u32 next, _
 		stats_add_for_service_inline(service_idx, VERDICT_FORWARDED, 1);
 	} else if (from >= PROGRESS_CLOSING && to < from && stamps_are_kept()) {
 		stamp = conn_stamp(conn);
-		conn_set_stamp(conn, stamp ? (stamp & ~STAMP_UNPROVEN) + STAMP_REVISION : 0);
+		conn_set_stamp(conn, (stamp & ~STAMP_UNPROVEN) +
+					     (stamp && !(side & SIDE_WAS_ORPHAN) ? STAMP_REVISION : 0));
 	}
 	sync_flag_change(conn, false);
 	return 0;
@@ -409,8 +418,9 @@ static __always_inline void conn_update_state(struct conn *conn, __u32 meta, __u
 	__u32 state = conn_state(meta);
 	__u32 last_seen = READ_ONCE(conn->last_seen);
 	bool opens = has_states && (event == EV_SYN || event == EV_INIT);
+	bool orphan = !opens && conn_is_orphan(state, last_seen, now);
 	/* The server's segment, too, shows that an orphan is alive. */
-	bool revives = side == SIDE_SERVER && !opens && conn_is_orphan(state, last_seen, now);
+	bool revives = orphan && side == SIDE_SERVER;
 	__u32 next = has_states ? conn_next_state(conn, side, revives ? ST_ESTABLISHED_NEW : state, event)
 				: state;
 
@@ -428,7 +438,7 @@ static __always_inline void conn_update_state(struct conn *conn, __u32 meta, __u
 	/* A repeated FIN may end the port's next connection, which a peer without stamps (0.4.0) still has as open. */
 	if (next != state || opens || sync_was_idle(now - last_seen) ||
 	    (event == EV_FIN && sync_is_in_handover()))
-		conn_transition(conn, meta, next, event, side);
+		conn_transition(conn, meta, next, event, orphan ? side | SIDE_WAS_ORPHAN : side);
 }
 
 #undef NO

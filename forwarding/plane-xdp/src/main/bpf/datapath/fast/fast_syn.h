@@ -99,7 +99,8 @@ static __always_inline __u32 fast_open_conn(struct packet *pkt, __u32 service_id
 	stateless = fast_schedule_stateless(service, &req->flow, req->destination);
 	if (stateless)
 		return stateless;
-	if (unlikely(service->flags & SERVICE_LOGGED))
+	/* In a handover, a SYN may have to wait instead of replacing an ended entry (sync_awaits_order()). */
+	if (unlikely(service->flags & SERVICE_LOGGED || config.knobs & KNOB_AWAITING_SYNC))
 		return 0;
 	embryo_prefetch(req->flow.hash);
 	conn_filter_prefetch(req->flow.hash, READ_ONCE(config.active_filter));

@@ -508,9 +508,10 @@ static __always_inline __u32 fnat_check_outdated_lport(struct local_port *lport)
  * server may still retransmit the FIN or SYN-ACK of the old connection. Both connections have the same key, so such a
  * segment would change the state of the new one, and the client could accept the wrong SYN-ACK.
  *
- * An entry without a port does not count, because another CPU may just be moving it.
+ * An entry without a port does not count, because another CPU may just be moving it. A connection to another server
+ * counts if `any_server` is set.
  */
-__noinline int lport_is_superseded(struct local_port *lport)
+__noinline int lport_is_superseded(struct local_port *lport, __u32 any_server)
 {
 	struct conn_lport conn_lport;
 	struct conn_ref ref = {};
@@ -519,11 +520,11 @@ __noinline int lport_is_superseded(struct local_port *lport)
 	if (!lport || lport->protocol != IPPROTO_TCP)
 		return 0;
 	lport_get_flow(&flow, lport, READ_ONCE(lport->key));
-	if (!conn_find_ref(&flow, &ref) ||
-	    (READ_ONCE(ref.conn->meta) & REAL_MASK) != lport->real_idx)
+	if (!conn_find_ref(&flow, &ref))
 		return 0;
 	conn_lport = conn_lport_read(ref.conn_lport);
-	return conn_lport.owner_tag == ref.owner_tag && !conn_lport_is(&conn_lport, lport);
+	return (READ_ONCE(ref.conn->meta) & REAL_MASK) != lport->real_idx ? any_server
+	       : conn_lport.owner_tag == ref.owner_tag && !conn_lport_is(&conn_lport, lport);
 }
 
 /*
@@ -566,7 +567,7 @@ static __always_inline __u32 fnat_find_reply_conn(struct packet *pkt, struct loc
 	if (config.features & FEATURE_REDISPATCH && fnat_reply_is_withheld(pkt->ctx, req, lport))
 		return nat_withhold_reply(pkt, req, real_idx);
 	/* This comes after redispatch, which may have moved the entry back to this port. */
-	if (lport_is_superseded(lport))
+	if (lport_is_superseded(lport, false))
 		return VERDICT_UNSOLICITED;
 	if (!nat_match_reply(req, real_idx, service_idx))
 		return migrate_in_progress() ? VERDICT_CONTENDED : VERDICT_NO_CONNECTION;

@@ -318,7 +318,10 @@ static __always_inline int lport_usage(struct fnat_request *fnat, const struct l
 	ref->conn_lport = NULL;
 	if (!key || !lport_is_owned_by(&fnat->previous_flow, lport, ref)) {
 		ref->conn_lport = NULL;
-		return LPORT_USAGE_FREE;
+		/* The owner's next connection may just have taken another port, and the peers have yet to hear that. */
+		idle = lport_age(lport, fnat->flow.now) - (1 << LPORT_TIME_SHIFT);
+		return key && sync_is_enabled() && idle < (__s32)SECONDS(1) ? LPORT_USAGE_AWAITED
+									    : LPORT_USAGE_FREE;
 	}
 	state = conn_state(READ_ONCE(ref->conn->meta));
 	idle = fnat->flow.now - READ_ONCE(ref->conn->last_seen);

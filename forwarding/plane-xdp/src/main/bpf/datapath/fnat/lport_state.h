@@ -188,9 +188,17 @@ static __always_inline void lport_join(struct local_port *lport, bool answered, 
 	}
 }
 
-/* Unlocks the port, which makes all earlier writes to it visible to replies. */
+/*
+ * Unlocks the port, which makes all earlier writes to it visible to replies. The hint tells connection sync which record
+ * is current, if the client's earlier connection had the same number at another server port (LocalPortFinder.java).
+ */
 static __always_inline void lport_publish(struct local_port *lport, __u64 key)
 {
+	struct sync_state *sync = sync_state_get();
+	__u32 hint_idx = ((key ^ key >> 29) * SECOND_HASH >> 48 ^ lport->port) & (SERVER_PORT_HINTS - 1);
+
+	if (sync)
+		WRITE_ONCE(sync->server_port_hint[hint_idx], lport->server_port);
 	STORE_RELEASE(lport->key, key);
 }
 

@@ -40,11 +40,6 @@
 #define CLAIMANT_PACKET STATES
 #define CLAIMANT_ICMP_ERROR (STATES + 1) /* an ICMP error, with the IPVS setting schedule_icmp */
 
-static __always_inline bool state_is_established(__u32 state)
-{
-	return state_is_active(state) && !state_is_half_open(state);
-}
-
 /*
  * Returns whether an entry in this state, idle for `idle` jiffies, may be deleted in favor of a new packet. Only
  * TIME_WAIT proves that a TCP connection has ended. Anybody can forge a client's FIN or reset, so an entry in another
@@ -87,7 +82,7 @@ static __always_inline void collision_request_probe(struct conn *conn, __u32 now
 	void *first = TABLE_AT_MASKED(conns, 0);
 	__u64 signal;
 
-	if (DRY_RUN || !first || sync_awaits_end(conn, now) ||
+	if (DRY_RUN || !first || sync_awaits_order(conn, EV_SYN, now) ||
 	    (__s32)(now - READ_ONCE(conn->last_seen)) <= (__s32)config.half_second)
 		return;
 	/* The daemon identifies the entry by its position in the table `conns`. */

@@ -105,6 +105,13 @@ static __always_inline int merge_same_conn(__u32 state, __s32 newer_by, __u32 co
 	return MERGE_JOIN;
 }
 
+static __always_inline bool merge_is_lost(__u32 real_idx)
+{
+	struct real *real = TABLE_AT(reals, real_idx);
+
+	return real && real->flags & REAL_LOST;
+}
+
 /*
  * Returns the enum merge_action for a copy and an entry. `same` is set if both have the same server, and no different
  * local ports or sequence offsets.
@@ -141,16 +148,24 @@ __noinline int merge_decide(struct conn *conn, struct migrated_conn *copy, __u32
 	follows = copy->kind == MIGRATED_FROM_PEER && READ_ONCE(service->served_by_peer) &&
 		  !(config.knobs & KNOB_AWAITING_SYNC);
 	/* A UDP flow has no beginning, and belongs to the director that gets its packets. */
-	if (state == ST_UDP || state == ST_UDP_NEW)
-		return follows && !same ? MERGE_REPLACE : merge_by_time(state, newer_by, copy, same);
+	if (state == ST_UDP || state == ST_UDP_NEW) {
+		if (follows && !same)
+			return MERGE_REPLACE;
+		/* A slow link makes a copy look newer, and must not take a flow back to a server that it has left. */
+		if (merge_is_lost(copy->real_idx) && !merge_is_lost(meta & REAL_MASK))
+			return MERGE_KEEP;
+		return merge_by_time(state, newer_by, copy, same);
+	}
 	if (!stamp || !copy->stamp || (stamp ^ copy->stamp) <= STAMP_UNPROVEN) {
 		if (conn_is_orphan(copy->state, copy->last_seen, now))
 			return same && state_is_half_open(state) ? MERGE_JOIN : MERGE_KEEP;
 		if (conn_is_orphan(state, last_seen, now))
 			return same && copy_is_handshake(copy) && stamp ? MERGE_KEEP : MERGE_REPLACE;
+		/* An ended entry may have the local port of an earlier connection (LocalPortFinder.java). */
 		if (stamp && copy->stamp)
-			return same ? merge_same_conn(state, newer_by, copy->state)
-				    : merge_by_time(state, newer_by, copy, same);
+			return same || (state_is_closed(state) && (meta & REAL_MASK) == copy->real_idx)
+				       ? merge_same_conn(state, newer_by, copy->state)
+				       : merge_by_time(state, newer_by, copy, same);
 		/* Without a stamp, nothing proves a handshake. */
 		return state_is_established(state) && state_progress(copy->state) < PROGRESS_OPEN
 			       ? MERGE_KEEP

@@ -70,7 +70,7 @@ enum port_outcome {
  * last packet must not be later than that of `flow`, which could otherwise be a late copy. A copy is not seconds late,
  * so an owner that has been idle for that long is one that the serving peer does not have, and yields in any case. A
  * fresh handshake of this director keeps its port, of which the peer may not have heard yet. The peer never hears of
- * one for which the SYN proxy still waits, and its client can start over.
+ * one that the server has not answered, nor of a new UDP flow, and their clients can start over.
  */
 static __always_inline bool migrate_owner_yields_lport(struct conn *conn, struct local_port *lport,
 						       struct flow *flow)
@@ -82,6 +82,7 @@ static __always_inline bool migrate_owner_yields_lport(struct conn *conn, struct
 	    !(config.knobs & KNOB_AWAITING_SYNC) && migrate_is_served_by_peer(conn))
 		return true;
 	if (state_is_closed(state) || (older_by >= 0 && migrate_is_served_by_peer(conn)) ||
+	    ((state == ST_SYN_RECV || state == ST_UDP_NEW) && older_by > (__s32)(config.half_second / 16)) ||
 	    synproxy_get_state(synproxy_port_of(lport)) == SYNPROXY_WAITING)
 		return true;
 	return older_by > (__s32)config.half_second && !state_is_established(state);
@@ -89,8 +90,8 @@ static __always_inline bool migrate_owner_yields_lport(struct conn *conn, struct
 
 /*
  * Locks the local port in `slot` for the imported flow, whose connection is in `state`. If another flow owns the port,
- * that flow is locked during the decision, as in lport_claim(). The owner may lose the port, but never to a connection
- * that is already closed, and to an orphan only if it is closed itself. Returns an enum port_outcome, where
+ * that flow is locked during the decision, as in lport_claim(). A closed connection or an orphan
+ * takes it only from an owner that has closed earlier. Returns an enum port_outcome, where
  * OUTCOME_INSERTED means that the port is locked for the caller.
  */
 __noinline int migrate_lock_lport(struct flow *flow, __u32 slot, __u32 port, __u32 state)
@@ -115,7 +116,7 @@ __noinline int migrate_lock_lport(struct flow *flow, __u32 slot, __u32 port, __u
 			return OUTCOME_CONTENDED;
 	}
 	owned = key && key != flow->key && lport_is_owned_by(&other, lport, &ref);
-	if (owned && (state_is_closed(state) ? !conn_is_orphan(state, flow->last_seen, flow->now) ||
+	if (owned && (state_is_closed(state) ? (__s32)(flow->last_seen - READ_ONCE(ref.conn->last_seen)) <= 0 ||
 						       !state_is_closed(conn_state(READ_ONCE(ref.conn->meta)))
 					     : !migrate_owner_yields_lport(ref.conn, lport, flow))) {
 		/* With another number, a port of another server or local address occupies the slot. */

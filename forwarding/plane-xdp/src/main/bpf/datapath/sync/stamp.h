@@ -57,15 +57,18 @@ static __always_inline bool stamps_are_kept(void)
 	return !DRY_RUN && config.knobs & KNOB_STAMPS;
 }
 
+/* Returns CLOCK_MONOTONIC. The clock of a test stands still between two packets, so each reading advances it. */
+static __always_inline __u64 clock_now_nanos(void)
+{
+	if (LOAD_TIME_CONST(test_clock))
+		return config.clock_nanos += 64;
+	return bpf_ktime_get_ns();
+}
+
 /* Returns a new stamp, or 0 if connection sync has never run. */
 static __always_inline __u64 stamp_now(void)
 {
-	if (!stamps_are_kept())
-		return 0;
-	/* The clock of a test stands still between two packets, so each reading advances it. */
-	if (LOAD_TIME_CONST(test_clock))
-		return (config.stamp_offset + (config.clock_nanos += 64)) & STAMP_TIME_BITS;
-	return (config.stamp_offset + bpf_ktime_get_ns()) & STAMP_TIME_BITS;
+	return stamps_are_kept() ? (config.stamp_offset + clock_now_nanos()) & STAMP_TIME_BITS : 0;
 }
 
 static __always_inline __u64 *stamp_at(enum conn_table table, __u64 set_idx, __u64 way)

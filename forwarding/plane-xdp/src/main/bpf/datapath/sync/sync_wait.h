@@ -105,14 +105,30 @@ __noinline int sync_request_should_wait(__u64 key, __u32 now, __u32 event)
 }
 
 /*
- * Returns whether a SYN that finds this entry in a handover must wait, because the end of the entry's connection may yet
- * arrive from the other director. Only an entry without a stamp, as from 0.4.0, needs that: its end is merged by time,
- * and would lose against the packets that the SYN provokes, or replace the new connection.
+ * Returns whether a client's segment that finds this entry in a handover must wait. A SYN does if the entry is
+ * established: its end may be on the way, and until then the new connection would have to keep the old server.
+ *
+ * Without stamps, as with 0.4.0, times have to order the connections of a port, and cannot if these are close. So a SYN
+ * then also waits if the port was just in use, on both sides of the move. A segment for a half-open entry may
+ * have overtaken its own record, and such a peer would forward the old server's reset. It waits while records arrive.
  */
-__noinline int sync_awaits_end(struct conn *conn, __u32 now)
+__noinline int sync_awaits_order(struct conn *conn, __u32 event, __u32 now)
 {
-	return conn && sync_is_in_handover() && !conn_stamp(conn) &&
-	       sync_wait_track(READ_ONCE(conn->key), now, 0);
+	struct sync_state *sync = sync_state_get();
+	__u32 last_seen;
+
+	if (!conn || !sync || !sync_is_in_handover())
+		return 0;
+	last_seen = READ_ONCE(conn->last_seen);
+	/* A key waits only once, and the port may have waited in an earlier move. */
+	if (state_is_established(conn_state(READ_ONCE(conn->meta))))
+		return event == EV_SYN && sync_wait_track(READ_ONCE(conn->key) + last_seen, now, 0);
+	if (conn_stamp(conn) && !(sync->recipients && sync->recipient[0].channel & CHANNEL_WITHOUT_STAMPS))
+		return 0;
+	return time_is_within(last_seen, now, config.half_second) &&
+	       (event == EV_SYN ||
+		(state_is_half_open(conn_state(READ_ONCE(conn->meta))) &&
+		 time_is_within(READ_ONCE(sync->peer_handshake_at), now, config.half_second / 16)));
 }
 
 /* Returns whether a peer's handshake has been imported within the last two seconds. */

@@ -63,8 +63,9 @@ static __always_inline bool synproxy_lport_has_cookie(const struct local_port *l
 	if (proxy->state & SYNPROXY_OTHER_SYN)
 		return proxy->original_first_seq ==
 		       auth->first_seq + lport->seq_delta - lport->header_len;
+	/* By chance, the cookie of a window probe may also be valid for the number before (synproxy_verify_ack()). */
 	if (delivery_state(lport) != DELIVERY_DONE)
-		return lport->first_seq == auth->first_seq;
+		return lport->first_seq - auth->first_seq <= 1;
 	cookie = lport->reply_seq_delta + delivery_server_cookie(lport) + auth->first_seq +
 		 lport->seq_delta - lport->header_len - 1;
 	return auth->cookie - cookie <= COOKIE_MARGIN;

@@ -216,6 +216,8 @@ abstract class SmallCheckout {
   }
 
   void program(String name, String text) throws IOException {
+    // A process that is just starting the old file would keep it from being written.
+    Files.deleteIfExists(folder.resolve(name));
     write(name, text);
     Files.setPosixFilePermissions(
         folder.resolve(name), PosixFilePermissions.fromString("rwxr-xr-x"));

@@ -354,6 +354,7 @@ final class SubsystemLifecycle implements ServiceManagerNotifier.SupervisedDaemo
   /** Makes the peers wait for the next daemon. The caller must then end the process at once. */
   void prepareRestart() {
     LOG.log(System.Logger.Level.INFO, "exiting for a restart: the VIPs and the forwarding stay");
+    subsystems.plane.leave();
     if (subsystems.vrrp.announceRestart()) {
       // AdminDown keeps a backup with fast_failover from taking the silence for a failure.
       subsystems.bfd.close();

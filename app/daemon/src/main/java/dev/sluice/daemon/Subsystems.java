@@ -257,7 +257,7 @@ final class Subsystems {
 
   private static Thread newCoreThread(Runnable work) {
     return Thread.ofPlatform()
-        .name("sluice-core")
+        .name(CoreThread.NAME)
         .daemon()
         .unstarted(() -> ThreadSupervisor.vital(work));
   }

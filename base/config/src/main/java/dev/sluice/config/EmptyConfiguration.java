@@ -32,6 +32,7 @@ public final class EmptyConfiguration {
         null,
         null,
         null,
+        null,
         List.of(),
         null,
         null);

@@ -13,6 +13,7 @@ import dev.sluice.director.port.EffectOutbox;
 import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.director.readiness.ReadinessHold;
 import dev.sluice.linux.Diagnosis;
+import dev.sluice.sync.DirectorSummary;
 import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
 import java.util.List;
@@ -78,7 +79,7 @@ public final class Director {
   public Director(DirectorOptions options, long seed) {
     this.options = options;
     this.parts = DirectorComponents.create(options, seed, this::activeConfiguration, out);
-    this.view = new DirectorView(parts, () -> stoppingSinceNanos);
+    this.view = new DirectorView(parts, () -> stoppingSinceNanos, this::summary);
     this.steps =
         List.of(
             this::tick,
@@ -174,22 +175,25 @@ public final class Director {
       case DirectorInput.HostFaults found -> parts.plane().on(found);
       case DirectorInput.NetworkChanged _ -> parts.addresses().requestRead();
       case DirectorInput.LoopingServers found -> parts.services().on(found);
-      case DirectorInput.Checked checked -> {
-        parts.services().on(checked.result());
-        parts.refusedDatagrams().on(checked.result(), now);
+      case DirectorInput.Checked(var result) -> {
+        parts.services().on(result);
+        parts.refusedDatagrams().on(result, now);
+        parts.paths().on(result, now);
       }
       case DirectorInput.ChecksNotRunning checks -> parts.instances().impairments().on(checks);
       case DirectorInput.DatagramRefused refused -> parts.refusedDatagrams().on(refused, now);
       case DirectorInput.HandshakesFailed failed -> parts.pauses().on(failed);
       case DirectorInput.Probed probed -> {
         parts.pauses().on(probed.report());
-        parts.paths().on(probed.report());
+        parts.paths().on(probed.report(), now);
       }
-      case DirectorInput.PathsProbed probed -> parts.paths().on(probed);
+      case DirectorInput.PathsProbed probed -> parts.paths().on(probed, now);
       case DirectorInput.Clients clients -> {
         parts.paths().on(clients, now);
         parts.garpRefresher().on(clients);
+        parts.routeWatch().on(clients);
       }
+      case DirectorInput.TunnelsProbed probed -> parts.healthReporter().on(probed);
       case DirectorInput.Redispatched redispatched -> parts.redispatches().on(redispatched, now);
       case DirectorInput.Rechecked rechecked -> {
         parts.timedHolds().on(rechecked);
@@ -212,10 +216,8 @@ public final class Director {
         parts.announcements().on(router.view());
         parts.timedHolds().on(router.view());
       }
-      case DirectorInput.LocalProblems localProblems ->
-          problems =
-              PeerProblems.of(
-                  localProblems.version(), localProblems.worst(), localProblems.count());
+      case DirectorInput.LocalProblems local ->
+          problems = PeerProblems.of(local.version(), local.worst(), local.count());
       case DirectorInput.LocalFiles files -> parts.drift().files().on(files);
       case DirectorInput.CompareServices request -> parts.drift().on(request);
       case DirectorInput.ProviderResponded response -> parts.floating().on(response, now);
@@ -227,6 +229,7 @@ public final class Director {
       case DirectorInput.CommandReceived command -> parts.handover().enqueue(command);
       case DirectorInput.StopRequested(boolean mayHandOver) -> {
         parts.handover().abort();
+        parts.revisions().onStopRequested();
         parts.stopRules().request(mayHandOver, now);
       }
       case DirectorInput.Stopping _ -> beginStop(now);
@@ -365,6 +368,12 @@ public final class Director {
       parts.drift().tick();
       parts.quorums().tick();
       parts.paths().tick();
+      // Each reading ends a round, so an idle director saves two rounds by asking for all at once.
+      if (!reloaded) {
+        parts.addresses().reconcile();
+        parts.services().readPlacement();
+        parts.arrivals().reconcile();
+      }
     }
   }
 
@@ -459,11 +468,13 @@ public final class Director {
    */
   private void publishSummary() {
     if (parts.peers().isSyncRunning()) {
-      out.addIfChanged(
-          new DirectorEffect.PublishSummary(
-              DirectorSummaryBuilder.build(
-                  parts, directorName, problems, view.isHandingOver(), isStopping())));
+      out.addIfChanged(new DirectorEffect.PublishSummary(summary()));
     }
+  }
+
+  private DirectorSummary summary() {
+    return DirectorSummaryBuilder.build(
+        parts, directorName, problems, view.isHandingOver(), isStopping());
   }
 
   /**
@@ -495,19 +506,7 @@ public final class Director {
    * correct, no effect results.
    */
   public void recompute() {
-    parts.sources().recompute();
-    parts.changes().recompute();
-    parts.services().recompute();
-    parts.localServers().recompute();
-    parts.pauses().recompute();
-    parts.vipProber().recompute();
-    parts.primaries().recompute();
-    parts.revisions().recompute();
-    parts.syncPolicy().recompute();
-    parts.serverDrains().recompute();
-    parts.drift().recompute();
-    parts.instances().recompute();
-    parts.preemptionGuard().recompute();
+    parts.recompute();
   }
 
   /** Returns the read-only view of this director's state, for reports. */

@@ -3,6 +3,7 @@ package dev.sluice.director;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.director.address.VipOwnershipTable;
 import dev.sluice.director.announce.AnnouncementController;
+import dev.sluice.director.announce.RouteFollowingWatch;
 import dev.sluice.director.catalog.ColocatedRealServers;
 import dev.sluice.director.catalog.PrimaryServerTracker;
 import dev.sluice.director.catalog.RedispatchCounter;
@@ -95,6 +96,7 @@ record DirectorComponents(
     ClientArrivalMonitor arrivals,
     GarpRefresher garpRefresher,
     AnnouncementController announcements,
+    RouteFollowingWatch routeWatch,
     SiteHealth siteHealth,
     SiteOverviewBuilder sites,
     RemoteSiteTracker otherSites,
@@ -140,6 +142,7 @@ record DirectorComponents(
     var readiness =
         new ReadinessEvaluator(
             addresses, catalog, services, loader, plane, peers, timedHolds, drains, kubernetes);
+    var otherSites = new RemoteSiteTracker(drains, readiness, activeConfiguration);
     var quorums = new QuorumTracker(catalog, services, addresses, readiness, peers);
     var instances =
         new VrrpController(
@@ -159,6 +162,7 @@ record DirectorComponents(
     var arrivals =
         new ClientArrivalMonitor(activeConfiguration, addresses, services, peers, instances, out);
     var announcements = new AnnouncementController(readiness, drains, peers, out);
+    var routeWatch = new RouteFollowingWatch(addresses, announcements, readiness, drains);
     var reachability =
         new SiteReachability(
             activeConfiguration,
@@ -176,6 +180,7 @@ record DirectorComponents(
             peers,
             revisions,
             announcements,
+            routeWatch,
             siteHealth,
             drains,
             readiness,
@@ -204,7 +209,8 @@ record DirectorComponents(
         revisions,
         sharedOverrides,
         blocks,
-        new RuntimeChangeManager(options, sources, catalog, services, sharedOverrides, blocks, out),
+        new RuntimeChangeManager(
+            options, sources, catalog, services, sharedOverrides, blocks, otherSites, out),
         dualMaster,
         maglevSync,
         syncPolicy,
@@ -222,15 +228,34 @@ record DirectorComponents(
         new GarpRefresher(
             activeConfiguration, addresses, services, loader, arrivals, peers, instances, out),
         announcements,
+        routeWatch,
         siteHealth,
         new SiteOverviewBuilder(activeConfiguration, catalog, peers, drains, siteHealth),
-        new RemoteSiteTracker(drains),
+        otherSites,
         siteClients,
-        new LocalDrainStatus(instances, drains, siteHealth, siteClients, peers),
+        new LocalDrainStatus(
+            instances, drains, siteHealth, siteClients, routeWatch, healthReporter, peers),
         floating,
         stopRules,
         floatingRules,
         handover,
         new PreemptionGuard(handoverContext, options, seed));
+  }
+
+  /** Makes each part forget what it has derived from its inputs. */
+  void recompute() {
+    sources.recompute();
+    changes.recompute();
+    services.recompute();
+    localServers.recompute();
+    pauses.recompute();
+    vipProber.recompute();
+    primaries.recompute();
+    revisions.recompute();
+    syncPolicy.recompute();
+    serverDrains.recompute();
+    drift.recompute();
+    instances.recompute();
+    preemptionGuard.recompute();
   }
 }

@@ -42,6 +42,7 @@ record DirectorProblemCollector(DirectorComponents parts) {
                 .map(vip -> unreachableProblem(vip).criticalIf(masterOfAll))
                 .toList(),
             announced == null ? List.<Problem>of() : announced.problems(),
+            parts.routeWatch().problems(),
             parts.floating().problems(),
             parts.instances().problems(),
             parts.arrivals().problems(),

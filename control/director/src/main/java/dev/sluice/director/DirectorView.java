@@ -26,11 +26,13 @@ import dev.sluice.director.plan.ServiceTableApplyResult;
 import dev.sluice.director.readiness.GatedAction;
 import dev.sluice.director.readiness.ReadinessHold;
 import dev.sluice.director.readiness.ReadinessHoldStatus;
+import dev.sluice.director.site.SiteOverviewBuilder;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.lvs.symptom.ServerWithoutVip;
+import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DrainedServerUsage;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpStatus;
@@ -43,6 +45,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,11 +61,20 @@ public final class DirectorView {
   private final DirectorComponents parts;
 
   private final LongSupplier stoppingSinceNanos;
+  private final Supplier<DirectorSummary> summary;
 
-  DirectorView(DirectorComponents parts, LongSupplier stoppingSinceNanos) {
+  DirectorView(
+      DirectorComponents parts,
+      LongSupplier stoppingSinceNanos,
+      Supplier<DirectorSummary> summary) {
     this.parts = parts;
-
     this.stoppingSinceNanos = stoppingSinceNanos;
+    this.summary = summary;
+  }
+
+  /** Returns what this director tells its peers about itself. */
+  public DirectorSummary summary() {
+    return summary.get();
   }
 
   // --- services ----------------------------------------------------------------------------------
@@ -454,6 +466,11 @@ public final class DirectorView {
     return parts.sites().report();
   }
 
+  /** Returns all other directors that this one knows of. */
+  public List<SiteOverviewBuilder.OtherDirector> otherDirectors() {
+    return parts.sites().otherDirectors();
+  }
+
   // --- the director ------------------------------------------------------------------------------
 
   /**
@@ -508,7 +525,7 @@ public final class DirectorView {
         && parts
             .maglevSync()
             .areWithheldConnectionsSynced(
-                SyncSnapshot.Peer::outbound, stoppingSinceNanos.getAsLong());
+                SyncSnapshot.Peer::outbound, stoppingSinceNanos.getAsLong(), true);
   }
 
   /**

@@ -32,6 +32,11 @@ public record AnnounceCondition(String name, Effect effect, String text, Advice 
      */
     PENDING,
     /**
+     * This director serves its clients worse than it should, but better than a drained site. The
+     * address gets {@link RouteClass#BACKUP}.
+     */
+    LIMITED,
+    /**
      * This director can serve clients, but others may serve them better. The address gets {@link
      * RouteClass#DRAIN}.
      */

@@ -23,9 +23,13 @@ public final class AnnouncedAddress {
   /** The name of the condition that represents an operator's drain command. */
   static final String DRAIN = "drain";
 
+  /** The name of the condition that counts the {@code hold_up} delay down. */
+  static final String HOLD_UP = "hold_up";
+
   private static final int MAX_HISTORY = 10;
 
   private RouteClassState state;
+  private boolean limited;
   private List<AnnounceCondition> conditions = List.of();
   private AnnouncementStatus published;
 
@@ -37,7 +41,10 @@ public final class AnnouncedAddress {
    */
   public AnnouncedAddress(
       Announce.Address address, @Nullable RouteClass found, long now, Instant at) {
-    state = found == null ? RouteClassState.WITHDRAWN : RouteClassState.adopted(found, now);
+    state =
+        found == null
+            ? RouteClassState.WITHDRAWN
+            : RouteClassState.adopted(found, configuredClass(address), now);
     published = new AnnouncementStatus(address.address(), found, at, List.of(), null, List.of());
   }
 
@@ -53,8 +60,8 @@ public final class AnnouncedAddress {
       @Nullable String drained,
       Duration holdUp,
       long now) {
-    RouteClass configuredClass = address.backup() ? RouteClass.BACKUP : RouteClass.UP;
-    state = state.next(given, configuredClass, drained != null, holdUp, now);
+    state = state.next(given, configuredClass(address), drained != null, holdUp, now);
+    limited = state.isLimited(now);
     conditions = new ArrayList<>(given);
     conditions.add(
         drained != null
@@ -64,15 +71,19 @@ public final class AnnouncedAddress {
     return state.announced();
   }
 
+  private static RouteClass configuredClass(Announce.Address address) {
+    return address.backup() ? RouteClass.BACKUP : RouteClass.UP;
+  }
+
   private AnnounceCondition holdUpCondition(Duration holdUp, long left) {
     String text = "steady for " + seconds(holdUp.toNanos());
     return left > 0
         ? new AnnounceCondition(
-            "hold_up", Effect.PENDING, "not yet " + text + ": " + seconds(left) + " left")
+            HOLD_UP, Effect.PENDING, "not yet " + text + ": " + seconds(left) + " left")
         : new AnnounceCondition(
-            "hold_up",
+            HOLD_UP,
             Effect.MET,
-            state.soundAt() == null ? "starts when the conditions above are met" : text);
+            state.soundAt() == null || limited ? "starts when the conditions above are met" : text);
   }
 
   private static String seconds(long nanos) {
@@ -143,7 +154,8 @@ public final class AnnouncedAddress {
           case null -> List.of(Effect.FAILED, Effect.PENDING);
           case LAST -> List.of(Effect.EXHAUSTED, Effect.PENDING);
           case DRAIN -> List.of(Effect.DEGRADED, Effect.PENDING);
-          case UP, BACKUP -> List.of();
+          case BACKUP -> limited ? List.of(Effect.LIMITED, Effect.PENDING) : List.of();
+          case UP -> List.of();
         };
     return causes.stream()
         .flatMap(effect -> conditions.stream().filter(c -> c.effect() == effect))

@@ -36,7 +36,14 @@ public record AnnouncementStatus(
   public boolean troubled() {
     return decisive != null
         && !decisive.name().equals(AnnouncedAddress.DRAIN)
-        && decisive.effect().compareTo(AnnounceCondition.Effect.DEGRADED) >= 0;
+        && decisive.effect().compareTo(AnnounceCondition.Effect.LIMITED) >= 0;
+  }
+
+  /** Returns the {@link #reason} without a countdown, for readers who get it only on a change. */
+  public String lastingReason() {
+    return decisive != null && decisive.name().equals(AnnouncedAddress.HOLD_UP)
+        ? "waits until it has been steady for hold_up"
+        : reason().fact();
   }
 
   /** Returns why the address has its current class, or why it is withdrawn. */

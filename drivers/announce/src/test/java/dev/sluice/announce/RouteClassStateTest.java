@@ -74,7 +74,7 @@ class RouteClassStateTest {
 
   @Test
   void oneWithoutLivingServersComesAfterThat() {
-    standing = RouteClassState.adopted(UP, START);
+    standing = RouteClassState.adopted(UP, own, START);
     assertThat(at(0, EXHAUSTED)).isEqualTo(LAST);
     assertThat(at(1, MET)).isEqualTo(DRAIN);
     assertThat(at(4, MET)).isEqualTo(UP);
@@ -83,12 +83,33 @@ class RouteClassStateTest {
   @Test
   void aRestartClearsNoFailureBeforeTheChecksPass() {
     for (RouteClass found : List.of(DRAIN, LAST)) {
-      standing = RouteClassState.adopted(found, START);
+      standing = RouteClassState.adopted(found, own, START);
       assertThat(at(0, PENDING)).isEqualTo(found);
       assertThat(at(10, PENDING)).isEqualTo(found);
       assertThat(at(11, MET)).isEqualTo(DRAIN);
       assertThat(at(14, MET)).isEqualTo(UP);
     }
+  }
+
+  @Test
+  void aLimitEndsAfterHoldUpAndSurvivesARestart() {
+    standing = RouteClassState.adopted(BACKUP, own, START);
+    assertThat(at(0, PENDING)).isEqualTo(BACKUP);
+    assertThat(at(10, PENDING)).isEqualTo(BACKUP);
+    assertThat(at(11, MET)).isEqualTo(BACKUP);
+    assertThat(at(14, MET)).isEqualTo(UP);
+    assertThat(at(15, AnnounceCondition.Effect.LIMITED)).isEqualTo(BACKUP);
+    assertThat(at(16, MET)).isEqualTo(BACKUP);
+    assertThat(at(19, MET)).isEqualTo(UP);
+  }
+
+  @Test
+  void aShortSiteTakesTheClientsOfADrainedOneAtOnce() {
+    standing = RouteClassState.adopted(UP, own, START);
+    assertThat(at(0, AnnounceCondition.Effect.DEGRADED)).isEqualTo(DRAIN);
+    assertThat(at(1, AnnounceCondition.Effect.LIMITED)).isEqualTo(BACKUP);
+    assertThat(at(2, MET)).isEqualTo(BACKUP);
+    assertThat(at(5, MET)).isEqualTo(UP);
   }
 
   @Test
@@ -102,7 +123,7 @@ class RouteClassStateTest {
 
   @Test
   void aRestartChangesNothingUnlessAConditionFails() {
-    standing = RouteClassState.adopted(UP, START);
+    standing = RouteClassState.adopted(UP, own, START);
     assertThat(at(0, PENDING)).isEqualTo(UP);
     assertThat(at(1, MET)).isEqualTo(UP);
     assertThat(at(2, FAILED)).isNull();

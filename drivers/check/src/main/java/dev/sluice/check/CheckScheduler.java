@@ -354,7 +354,8 @@ public final class CheckScheduler {
 
   private void restart() {
     boolean trying = stage == Stage.TRYING || stage == Stage.REPEATING;
-    if (trying && discarded < MAX_DISCARDED) {
+    // A server that is down is about to return if it has accepted the attempt that a restart began.
+    if (trying && discarded < (isDown() && driver.isConnected() ? 1 : MAX_DISCARDED)) {
       discarded++;
       if (checker instanceof Checker.Misc) {
         stage = Stage.DISCARDING; // A running script is never killed for a restart.
@@ -363,7 +364,7 @@ public final class CheckScheduler {
         driver.abort();
       }
     } else if (trying) {
-      // Too many attempts were discarded, so a failure of this one must count as a current result.
+      // The attempt goes on, so its outcome must count as a current result.
       attemptStartNanos = driver.nowNanos();
     }
     tryAgain();

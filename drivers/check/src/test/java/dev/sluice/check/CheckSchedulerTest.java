@@ -132,6 +132,20 @@ class CheckSchedulerTest implements CheckScheduler.Driver, CheckListener {
   }
 
   @Test
+  void furtherSignsOfAReturnDoNotDelayAServerThatHasAccepted() {
+    tries(false);
+    begin();
+    cycle.retry();
+    begin();
+    connected = true;
+    cycle.retry();
+    cycle.onRejoin();
+    assertThat(trying).isTrue();
+    end(true);
+    assertThat(reported).map(CheckResult::up).containsExactly(false, true);
+  }
+
+  @Test
   void aScriptRunsOnAfterAReturnButItsFailureIsIgnored() {
     passing(Checks.misc(NO_RETRY, false, HOUR, "/check"));
     begin();

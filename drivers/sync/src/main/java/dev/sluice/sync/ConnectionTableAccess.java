@@ -34,7 +34,7 @@ public interface ConnectionTableAccess {
    * Inserts the connections of a peer, and also checks whether their servers are configured here.
    */
   default ConnectionStore.@Nullable InsertResult insert(
-      InetAddress peer, List<SyncedConnection> connections) {
+      InetAddress peer, List<SyncedConnection> connections, CopyAdmission admission) {
     return insert(connections);
   }
 

@@ -86,6 +86,19 @@ public record DirectorSummary(
   }
 
   /**
+   * Returns why an {@link #announced} address has the class backup, or null if it has the class up.
+   * 0.4.0 reports only whether its whole site is a standby.
+   */
+  public DrainStatus.@Nullable BackupCause backupCause(InetAddress address) {
+    if (drainStatus != null && drainStatus.routes() != null) {
+      return drainStatus.routes().backups().get(address);
+    }
+    return drainStatus != null && drainStatus.site() != null && drainStatus.site().standby()
+        ? DrainStatus.BackupCause.CONFIGURED
+        : null;
+  }
+
+  /**
    * Digests of the inputs from which {@code maglev} chooses the servers of one service. Directors
    * compare the digests to find out whether they would send each client to the same server.
    *

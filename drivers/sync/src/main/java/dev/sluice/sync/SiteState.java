@@ -1,5 +1,7 @@
 package dev.sluice.sync;
 
+import dev.sluice.config.model.service.PoolPolicy.Share;
+
 /**
  * A director's view of its own site (data center). It is sent to the peers, so that every director
  * can show the status of all sites.
@@ -14,6 +16,8 @@ package dev.sluice.sync;
  * @param servers the number of distinct addresses among the site's own servers
  * @param hasUnhealthyVip whether the site wants no clients on at least one of its VIPs; false from
  *     a release that does not report this
+ * @param shortOfServers whether the site wants clients only because the other sites are drained
+ * @param quorum how many own servers each service needs; one from 0.4.0
  */
 public record SiteState(
     boolean hasClients,
@@ -22,4 +26,12 @@ public record SiteState(
     boolean healthy,
     int serversUp,
     int servers,
-    boolean hasUnhealthyVip) {}
+    boolean hasUnhealthyVip,
+    boolean shortOfServers,
+    Share quorum) {
+  /** Returns this state for a site that no client can reach. */
+  public SiteState unhealthy() {
+    return new SiteState(
+        hasClients, standby, borrows, false, serversUp, servers, hasUnhealthyVip, false, quorum);
+  }
+}

@@ -69,6 +69,12 @@ public interface ConnectionSyncPlane {
     return CompletableFuture.completedFuture(true);
   }
 
+  /**
+   * Prepares the data plane to forward without a daemon, and to pass its connections to the next
+   * one. Any thread may call this method, and it never blocks.
+   */
+  default void leave() {}
+
   /** Called on VRRP's thread when an instance becomes MASTER, before its gratuitous ARP. */
   default void prepareTakeover() {}
 

@@ -1,6 +1,7 @@
 package dev.sluice.bench;
 
 import dev.sluice.bench.config.ConfigBench;
+import dev.sluice.bench.fleet.FleetBench;
 import dev.sluice.bench.ipvs.IpvsBench;
 import dev.sluice.bench.load.ConnectionLogBench;
 import dev.sluice.bench.load.EnduranceBench;
@@ -94,6 +95,7 @@ public final class Main {
     ALL.put("pairwise", PairwiseBench::run);
     ALL.put(FAULTS, FaultsBench::run);
     ALL.put("sync", SyncBench::run);
+    ALL.put("fleet", FleetBench::run);
     ALL.put("vrrp-outage", OutageBench::run);
     ALL.put("redispatch-deaths", RedispatchBench::deaths);
   }

@@ -25,7 +25,7 @@ class ApplyAllTest {
   private static final String VIP = "192.0.2.10";
 
   /** With timers that a stalling machine cannot miss. */
-  private static String configuration(LabDirector lb1, LabDirector lb2) {
+  static String configuration(LabDirector lb1, LabDirector lb2) {
     return """
     cluster {
       @lb1 key %s

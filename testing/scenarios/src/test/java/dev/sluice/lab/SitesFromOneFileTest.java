@@ -169,7 +169,7 @@ class SitesFromOneFileTest {
     endBorrowing();
     awaitProblems(
         directors.getFirst(),
-        "reserve_server_unusable: .* tunnel to 10.2.0.21 .in reserve. gets no reply.*");
+        "reserve_server_unusable: .* tunnel to 10.2.0.21 .in another site. gets no reply.*");
     server.exec("nft", "delete table ip wall");
     directors.forEach(director -> awaitProblems(director, ""));
   }

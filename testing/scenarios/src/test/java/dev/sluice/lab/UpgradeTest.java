@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -44,6 +45,9 @@ class UpgradeTest {
         virtual_ipaddress {
           10.98.0.100/24
         }
+        virtual_ipaddress_excluded {
+          10.98.0.101/24
+        }
       }
       virtual_server 10.98.0.100 80 {
         lb_algo wrr
@@ -70,10 +74,14 @@ class UpgradeTest {
   private DirectorPair pair;
   private HttpTrafficProbe clients;
   private final List<HeldConnections> held = new ArrayList<>();
+  private final List<String> steps = new ArrayList<>();
   private final List<String> blocks = new ArrayList<>();
   private final Map<LabDirector, List<String>> tokens = new HashMap<>();
   private int weight = 1;
   private String ssh;
+
+  /** When a daemon last ended. In the end, that was the last one of this version. */
+  private long lastExit;
 
   @Test
   void noRequestConnectionOrSettingIsLost(Lab given) throws IOException {
@@ -85,7 +93,15 @@ class UpgradeTest {
     pair.both().forEach(LabDirector::awaitTable);
     clients =
         HttpTrafficProbe.start(pair.client, new HttpTrafficProbe.Plan(VIP, 80, "/", 20, 10_000, 0));
-    List<HttpTrafficProbe> probes = List.of(clients, startProxy(41, 80), startProxy(42, 8080));
+    HttpTrafficProbe fullNat =
+        startProxy(42, 8, new HttpTrafficProbe.Plan(VIP, 8080, "/", 0, 10_000, 0));
+    List<HttpTrafficProbe> probes =
+        List.of(
+            clients,
+            startProxy(41, 8, new HttpTrafficProbe.Plan(VIP, 80, "/", 0, 10_000, 0)),
+            fullNat,
+            // Its ports rest long enough to get another server, and some are always open.
+            startProxy(43, 1000, new HttpTrafficProbe.Plan(VIP, 80, "/drip/3", 10, 10_000, 0)));
     change(pair.a);
     String released = version(pair.a);
 
@@ -107,23 +123,31 @@ class UpgradeTest {
     weight--;
     assertSettings();
 
+    List<String> failures = new ArrayList<>();
     for (HttpTrafficProbe probe : probes) {
-      probe.awaitOutcomes(Lab.AWAIT_TIMEOUT);
-      HttpTrafficProbe.Summary summary = probe.summary(Long.MIN_VALUE);
-      System.out.println(summary);
-      assertThat(summary.failures()).isEmpty();
-      assertThat(summary.perServer()).containsOnlyKeys("web1", "web2");
+      for (HttpTrafficProbe.Sample sample : probe.awaitOutcomes(Lab.AWAIT_TIMEOUT)) {
+        // In a move between two daemons of 0.4.0, full NAT loses ports that are reused at once.
+        if (!sample.ok() && !(probe.equals(fullNat) && sample.startNanos() - lastExit > 0)) {
+          Instant at = Instant.now().plusNanos(sample.startNanos() - System.nanoTime());
+          failures.add("%s client %d: %s".formatted(at, probes.indexOf(probe), sample));
+        }
+      }
+      System.out.println(probe.summary(Long.MIN_VALUE));
+    }
+    assertThat(failures).as(() -> String.join("\n", steps)).isEmpty();
+    for (HttpTrafficProbe probe : probes) {
+      assertThat(probe.summary(Long.MIN_VALUE).perServer()).containsOnlyKeys("web1", "web2");
     }
     for (HeldConnections connections : held) {
       assertThat(connections.kept()).as(connections::log).containsEntry(HELD_PORT, HELD);
     }
   }
 
-  /** Starts a client that opens one connection after the other, from only a few ports. */
-  private HttpTrafficProbe startProxy(int number, int port) {
+  /** Starts a client that has only so many ports. */
+  private HttpTrafficProbe startProxy(int number, int ports, HttpTrafficProbe.Plan plan) {
     LabHost proxy = pair.lan.join(lab.host("proxy" + number), "10.98.0." + number + "/24");
-    proxy.sysctl("net.ipv4.ip_local_port_range", "40000 40007");
-    return HttpTrafficProbe.start(proxy, new HttpTrafficProbe.Plan(VIP, port, "/", 0, 10_000, 0));
+    proxy.sysctl("net.ipv4.ip_local_port_range", "40000 " + (39_999 + ports));
+    return HttpTrafficProbe.start(proxy, plan);
   }
 
   private static Path previousRelease() {
@@ -143,6 +167,8 @@ class UpgradeTest {
     SyncKey.writeTo(pair.key);
     for (int n = 1; n <= 3; n++) {
       LabHost server = pair.server("web" + n, "10.98.0.1" + n);
+      // Without TIME_WAIT, a server resets each segment that is meant for another.
+      server.sysctl("net.ipv4.tcp_max_tw_buckets", "0");
       LabWebServer.start(server, 80, 100);
       HeldConnections.serve(server, HELD_PORT, 1);
     }
@@ -193,6 +219,7 @@ class UpgradeTest {
   private void replace(LabDirector director, Path version, boolean handsOver) throws IOException {
     held.add(HeldConnections.hold(pair.client, VIP, HELD_PORT, 1, HELD));
     pair.a.awaitSuccessor();
+    steps.add("%s %s gets %s".formatted(Instant.now(), director.host().name(), version));
     install(director, version);
     director.runCommand("reload", "--dry-run").orThrow();
     if (handsOver) {
@@ -202,6 +229,7 @@ class UpgradeTest {
     LabProcess replaced = director.process();
     director.host().run("sh", "-c", "kill -s RTMIN+3 " + replaced.pid()).orThrow();
     lab.await("the daemon to end", () -> !replaced.alive());
+    lastExit = System.nanoTime();
     director.start();
     pair.awaitInSync(DirectorPair.FIRST_SERVER, DirectorPair.SECOND_SERVER);
     clients.awaitResponses(50, Lab.AWAIT_TIMEOUT);

@@ -11,6 +11,7 @@ import dev.sluice.cli.command.InterruptionNotice;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.cli.handover.DirectorDrainCall;
 import dev.sluice.cli.handover.RestartDrainCall;
+import dev.sluice.cli.rollout.RemoteDrainCall;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -83,6 +84,7 @@ public final class DrainCommand implements Subcommand {
         "wait until the server has no connection left on any director, or until the"
             + " deadline; for a director: wait until the other directors have all VIPs, and"
             + " no more clients arrive here");
+    RemoteDrainCall.declare(spec);
   }
 
   @Override
@@ -93,6 +95,7 @@ public final class DrainCommand implements Subcommand {
                 + " end",
             "sluice drain server 192.0.2.21 --wait --deadline 10m"),
         new Example("Move all VIPs from this director to the others", "sluice drain director"),
+        new Example("Drain another director", "sluice drain director lb2 --remote --wait"),
         new Example(
             "Prepare a director that is also a real server for a reboot", "sluice drain machine"));
   }
@@ -100,7 +103,11 @@ public final class DrainCommand implements Subcommand {
   @Override
   public int run(ParseResult line, Context context) {
     String inverse = "undrain " + ServiceChangeCall.objectArguments(line);
-    return InterruptionNotice.unlessDryRun(line, context, inverse, () -> drain(line, context));
+    return InterruptionNotice.unlessDryRun(
+        line,
+        context,
+        inverse + RemoteDrainCall.loginOptions(line, context),
+        () -> RemoteDrainCall.run("drain", line, context).orElseGet(() -> drain(line, context)));
   }
 
   private static int drain(ParseResult line, Context context) {

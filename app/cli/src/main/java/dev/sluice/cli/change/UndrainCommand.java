@@ -9,6 +9,7 @@ import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.command.InterruptionNotice;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.cli.handover.DirectorDrainCall;
+import dev.sluice.cli.rollout.RemoteDrainCall;
 import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
@@ -41,6 +42,7 @@ public final class UndrainCommand implements Subcommand {
             + " is 3 if the deadline comes first");
     Declare.value(
         spec, "--deadline", "TIME", "the timeout of --wait, or of 'undrain machine' (default: 2m)");
+    RemoteDrainCall.declare(spec);
   }
 
   @Override
@@ -55,7 +57,12 @@ public final class UndrainCommand implements Subcommand {
   @Override
   public int run(ParseResult line, Context context) {
     String inverse = "drain " + ServiceChangeCall.objectArguments(line);
-    return InterruptionNotice.unlessDryRun(line, context, inverse, () -> undrain(line, context));
+    return InterruptionNotice.unlessDryRun(
+        line,
+        context,
+        inverse + RemoteDrainCall.loginOptions(line, context),
+        () ->
+            RemoteDrainCall.run("undrain", line, context).orElseGet(() -> undrain(line, context)));
   }
 
   private static int undrain(ParseResult line, Context context) {

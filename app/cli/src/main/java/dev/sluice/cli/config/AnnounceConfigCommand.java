@@ -1,6 +1,7 @@
 package dev.sluice.cli.config;
 
 import dev.sluice.announce.router.RoutingDaemonConfigGenerator;
+import dev.sluice.announce.router.RoutingDaemonConfigGenerator.Prepending;
 import dev.sluice.api.ExitCode;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Declare;
@@ -30,7 +31,16 @@ public final class AnnounceConfigCommand implements Subcommand {
                 + " output is the same for every director and address, and needs no running daemon.");
     Declare.argument(spec, String.join("|", DAEMONS), "1", "the routing daemon", DAEMONS);
     Declare.value(
-        spec, "--as", "NUMBER", "for frr: the directors' AS number, as in 'router bgp NUMBER'");
+        spec,
+        "--as",
+        "NUMBER",
+        "for frr or --prepend: the directors' AS number, as in 'router bgp NUMBER'");
+    Declare.value(
+        spec,
+        "--prepend",
+        "COUNT",
+        "for eBGP only: lengthen the AS path by 1 to 3 hops for each worse route class, so that"
+            + " distant routers prefer the better one");
     Declare.flag(spec, "--ospf", "use OSPF instead of BGP");
   }
 
@@ -45,22 +55,36 @@ public final class AnnounceConfigCommand implements Subcommand {
   public int run(ParseResult line, Context context) {
     String daemon = line.matchedPositionalValue(0, "");
     String as = line.matchedOptionValue("--as", (String) null);
-    if (daemon.equals("bird") && as != null) {
+    String prepend = line.matchedOptionValue("--prepend", (String) null);
+    if (daemon.equals("bird") && as != null && prepend == null) {
       throw CommandException.usage(
           "announce-config: the configuration for BIRD needs no AS number; omit --as");
     }
     boolean ospf = line.hasMatchedOption("--ospf");
+    if (ospf && prepend != null) {
+      throw CommandException.usage("announce-config: OSPF has no AS path; omit --prepend");
+    }
+    if (prepend != null && !prepend.matches("[1-3]")) {
+      throw CommandException.usage(
+          "announce-config: --prepend '" + prepend + "' is not a number from 1 to 3");
+    }
     if (ospf && as != null) {
       throw CommandException.usage("announce-config: OSPF needs no AS number; omit --as");
     }
+    Prepending prepending =
+        prepend == null
+            ? Prepending.NONE
+            : new Prepending(parseAsNumber(as, "--prepend"), Integer.parseInt(prepend));
     String text =
         switch (daemon) {
           case "bird" ->
-              ospf ? RoutingDaemonConfigGenerator.birdOspf() : RoutingDaemonConfigGenerator.bird();
+              ospf
+                  ? RoutingDaemonConfigGenerator.birdOspf()
+                  : RoutingDaemonConfigGenerator.bird(prepending);
           case "frr" ->
               ospf
                   ? RoutingDaemonConfigGenerator.frrOspf()
-                  : RoutingDaemonConfigGenerator.frr(parseAsNumber(as));
+                  : RoutingDaemonConfigGenerator.frr(parseAsNumber(as, "frr"), prepending);
           default ->
               throw CommandException.usage(
                   "announce-config: there is no routing daemon '"
@@ -72,13 +96,12 @@ public final class AnnounceConfigCommand implements Subcommand {
     return ExitCode.OK;
   }
 
-  private static long parseAsNumber(@Nullable String as) {
+  private static long parseAsNumber(@Nullable String as, String neededBy) {
     long number = as != null && as.matches("[0-9]{1,10}") ? Long.parseLong(as) : 0;
     if (number < 1 || number > MAX_AS_NUMBER) {
       throw CommandException.usage(
-          "announce-config: frr needs --as with the number from 'router bgp' in frr.conf,"
-              + " from 1 to "
-              + MAX_AS_NUMBER);
+          "announce-config: %s needs --as with the directors' AS number, from 1 to %d"
+              .formatted(neededBy, MAX_AS_NUMBER));
     }
     return number;
   }

@@ -85,8 +85,19 @@ public final class RunningDaemonCheck {
         .limit(MAX_SERVICES_SHOWN)
         .forEach(why ->
             findings.add(
-                DoctorFinding.fail("plane", why, "fix that, then: sluice reload")
+                DoctorFinding.fail("plane", why, remedy(report))
                     .covering(ProblemCode.CANNOT_FORWARD)));
+  }
+
+  /** Repeats what {@code status} advises, unless that is to ask doctor. */
+  private static String remedy(StatusReport report) {
+    return report.problems().stream()
+        .filter(problem -> problem.is(ProblemCode.CANNOT_FORWARD))
+        .map(Problem::remedy)
+        .filter(remedy -> !remedy.equals(ProblemCode.CANNOT_FORWARD.remedy().text()))
+        .distinct()
+        .reduce((one, other) -> one + "; " + other)
+        .orElse("fix that, then: sluice reload");
   }
 
   /** Removes the OK findings that the running daemon contradicts by not forwarding a service. */

@@ -9,6 +9,7 @@ import dev.sluice.cli.command.Subcommand;
 import dev.sluice.config.ConfigEnvironment;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import picocli.CommandLine.ParseResult;
 
@@ -29,13 +30,31 @@ public final class LocalDirectorGuard {
     if (name == null) {
       return;
     }
-    List<Member> members = members(context);
+    List<Member> members;
+    try {
+      members = members(context);
+    } catch (CommandException _) {
+      members = List.of(); // Without the daemon's answer, no name is known to be this director's.
+    }
+    if (members.isEmpty() || findOther(subcommand, name, members).isPresent()) {
+      throw CommandException.usage(
+          "%1$s: this command acts only on the machine where it runs, and nothing was changed. To %1$s %2$s, log in to %2$s and run 'sluice %1$s %3$s' there%4$s"
+              .formatted(
+                  subcommand,
+                  name,
+                  line.matchedPositionalValue(0, ""),
+                  members.isEmpty() ? "" : ", or add --remote"));
+    }
+  }
+
+  /**
+   * Returns the director with this name or address, or empty if that is this one. Throws a usage
+   * error if the {@code cluster} block does not have it.
+   */
+  public static Optional<Member> findOther(String subcommand, String name, List<Member> members) {
     List<Member> named =
         members.stream().filter(m -> m.name().equals(name) || m.address().equals(name)).toList();
-    if (named.stream().anyMatch(LocalDirectorGuard::isThisHost)) {
-      return;
-    }
-    if (named.isEmpty() && !members.isEmpty()) {
+    if (named.isEmpty()) {
       throw CommandException.usage(
           "%s: there is no director '%s'; the cluster block names %s"
               .formatted(
@@ -43,18 +62,15 @@ public final class LocalDirectorGuard {
                   name,
                   members.stream().map(Member::name).collect(Collectors.joining(", "))));
     }
-    throw CommandException.usage(
-        "%1$s: this command acts only on the machine where it runs, and nothing was changed. To %1$s %2$s, log in to %2$s and run 'sluice %1$s %3$s' there"
-            .formatted(subcommand, name, line.matchedPositionalValue(0, "")));
+    return named.stream().anyMatch(LocalDirectorGuard::isThisHost)
+        ? Optional.empty()
+        : Optional.of(named.getFirst());
   }
 
-  private static List<Member> members(Subcommand.Context context) {
-    try {
-      return DaemonClient.request(context.runtime(), new Request.ListFiles(), RunningFiles.class)
-          .members();
-    } catch (CommandException _) {
-      return List.of(); // Without the daemon's answer, no name is known to be this director's.
-    }
+  /** Asks the daemon for the directors of its {@code cluster} block. */
+  public static List<Member> members(Subcommand.Context context) {
+    return DaemonClient.request(context.runtime(), new Request.ListFiles(), RunningFiles.class)
+        .members();
   }
 
   private static boolean isThisHost(Member member) {

@@ -23,6 +23,7 @@ import dev.sluice.api.status.TrafficReport;
 import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.CommandWording;
 import dev.sluice.cli.command.DaemonClient;
+import dev.sluice.cli.command.ProcessCommandLine;
 import dev.sluice.daemon.reload.AcceptedConfigStore;
 import dev.sluice.daemon.reload.ReplacedFiles;
 import dev.sluice.linux.Advice;
@@ -69,6 +70,11 @@ final class LocalRolloutAgentHost implements RolloutAgentHost {
   LocalRolloutAgentHost(RuntimeDir runtime) {
     this.runtime = runtime;
     this.store = new AcceptedConfigStore(runtime);
+  }
+
+  @Override
+  public AgentDrain startDrain(Step.Drain step) {
+    return new AgentDrain(ProcessCommandLine.withoutArguments(), step, runtime);
   }
 
   private interface DiskChange {

@@ -58,6 +58,7 @@ final class RolloutAgent {
   private Step.@Nullable State state;
   private @Nullable Change change;
   private @Nullable TrialHealthGate gate;
+  private @Nullable AgentDrain drain;
 
   /** The faults that other directors already had, which must not fail this director's trial. */
   private List<String> faultsOnOtherDirectors = List.of();
@@ -113,7 +114,19 @@ final class RolloutAgent {
       case Step.Warn(String text) -> runStep(() -> host.warn(text));
       case Step.Plain.CONFIRM -> runStep(this::confirm);
       case Step.Plain.ABORT -> abort();
+      case Step.Drain command -> {
+        drain = host.startDrain(command);
+        yield drain.poll();
+      }
+      case Step.Plain.AWAIT_DRAIN -> requireEarlierStep(drain).poll();
     };
+  }
+
+  /** Ends a drain's command, whose operator has gone. */
+  void interruptDrain() {
+    if (drain != null) {
+      drain.interrupt();
+    }
   }
 
   /** Ends an unconfirmed trial, whether this command or a killed command started it. */

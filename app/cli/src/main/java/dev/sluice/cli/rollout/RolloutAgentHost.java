@@ -58,6 +58,9 @@ interface RolloutAgentHost {
 
   void reload();
 
+  /** Starts the command of a drain or undrain. */
+  AgentDrain startDrain(Step.Drain step);
+
   Optional<FileText> read(String name);
 
   /** Returns the daemon's copy of the main file that it loaded last. */

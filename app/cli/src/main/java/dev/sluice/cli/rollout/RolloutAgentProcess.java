@@ -61,6 +61,7 @@ public final class RolloutAgentProcess {
 
   private synchronized void end() {
     ended = true;
+    agent.interruptDrain();
     try {
       agent.endTrial();
       host.removeOffered();

@@ -55,16 +55,7 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
    * @param condition {@link #WITH_ALL}, or nothing for a command that always changes all directors
    */
   public static void declareSharedOptions(CommandSpec spec, String condition) {
-    Declare.value(
-        spec,
-        "--ssh",
-        "COMMAND",
-        condition + "use this instead of ssh, such as 'ssh -l admin -p 2222'");
-    Declare.flag(
-        spec,
-        "--sudo",
-        condition
-            + "run sluice on the directors with 'sudo -n'; under sudo, it is needed only with --ssh");
+    declareLoginOptions(spec, condition);
     Declare.values(
         spec,
         "--skip",
@@ -78,6 +69,19 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
         condition
             + "only show each director's changes, the connections that would break,"
             + " the clients of removed services, and all refusals");
+  }
+
+  static void declareLoginOptions(CommandSpec spec, String condition) {
+    Declare.value(
+        spec,
+        "--ssh",
+        "COMMAND",
+        condition + "use this instead of ssh, such as 'ssh -l admin -p 2222'");
+    Declare.flag(
+        spec,
+        "--sudo",
+        condition
+            + "run sluice on the directors with 'sudo -n'; under sudo, it is needed only with --ssh");
   }
 
   /**
@@ -98,6 +102,7 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
         condition
             + "keep the first site, or the only one, on trial for this much longer,"
             + " such as 2m");
+    Declare.flag(spec, "--each-site", "with --watch: hold after every site, not only the first");
   }
 
   /** Declares the options for the operator's files, which a rollback does not have. */
@@ -137,6 +142,9 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
   }
 
   void validateOptions() {
+    if (line.hasMatchedOption("--each-site") && !line.hasMatchedOption("--watch")) {
+      throw CommandException.usage("--each-site needs --watch, as in --watch 5m --each-site");
+    }
     if (line.matchedOptionValue("--ssh", "ssh").isBlank()) {
       throw CommandException.usage("--ssh needs a command, such as 'ssh -l admin'");
     }
@@ -220,6 +228,7 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
         line.hasMatchedOption("--dry-run"),
         names("--allow-loss"),
         watch(),
+        line.hasMatchedOption("--each-site"),
         line.hasMatchedOption("--allow-undo"),
         line.matchedOptionValue("--copy", List.of()),
         OutputFormat.of(line) == OutputFormat.JSON ? CommandWording.PLAIN : login().wording());

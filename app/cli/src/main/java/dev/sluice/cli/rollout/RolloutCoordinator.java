@@ -210,7 +210,7 @@ final class RolloutCoordinator {
 
   /** Runs all trials, and returns the reasons why the change must not be confirmed. */
   private List<String> runTrials(List<RolloutParticipant> order, SyncKeyDistribution keys) {
-    int seconds = RolloutTrialRunner.maxSeconds(order, options);
+    int seconds = RolloutTrialRunner.maxSeconds(order, sites, options);
     try {
       for (List<RolloutParticipant> site : sites.groupBySite(order)) {
         Member first = site.getFirst().member();
@@ -220,7 +220,8 @@ final class RolloutCoordinator {
           tried.add(director.name());
           trials.run(director, seconds);
         }
-        trials.finishSite(site.contains(order.getFirst()) ? options.watch() : Duration.ZERO);
+        boolean holds = options.eachSite() || site.contains(order.getFirst());
+        trials.finishSite(holds ? options.watch() : Duration.ZERO);
         if (!site.contains(order.getLast())) {
           verifySite(first);
         }

@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
  * @param dryRun whether to stop after the checks
  * @param allowedLosses the names or addresses of services that may lose their clients
  * @param watch how much longer the first site stays on trial
+ * @param eachSite whether {@code watch} applies to every site in turn
  * @param allowUndo whether the files may undo a change that came from another file
  * @param copies the referenced files that are copied even if they differ or are secret
  * @param wording the wording of the commands that refusals advise
@@ -26,6 +27,7 @@ record RolloutOptions(
     boolean dryRun,
     List<String> allowedLosses,
     Duration watch,
+    boolean eachSite,
     boolean allowUndo,
     List<String> copies,
     CommandWording wording) {
@@ -37,6 +39,7 @@ record RolloutOptions(
           List.of(),
           Duration.ZERO,
           false,
+          false,
           List.of(),
           CommandWording.PLAIN);
 
@@ -47,7 +50,7 @@ record RolloutOptions(
 
   RolloutOptions withSkipped(List<String> others) {
     return new RolloutOptions(
-        force, others, dryRun, allowedLosses, watch, allowUndo, copies, wording);
+        force, others, dryRun, allowedLosses, watch, eachSite, allowUndo, copies, wording);
   }
 
   /** Returns the command line that repeats a rollout for all directors. */

@@ -71,11 +71,13 @@ final class RolloutTrialRunner {
    * Returns the timeout after which a daemon reverts its trial by itself, in case the command has
    * died.
    */
-  static int maxSeconds(List<RolloutParticipant> order, RolloutOptions options) {
+  static int maxSeconds(
+      List<RolloutParticipant> order, DirectorSiteMap sites, RolloutOptions options) {
     int secondsPerDirector =
         TrialHealthGate.GRACE_SECONDS + ClientLossEvaluator.MAX_DECISION_SECONDS + SPARE_SECONDS;
     return order.stream().mapToInt(p -> p.preview().checkSeconds() + secondsPerDirector).sum()
-        + (int) options.watch().toSeconds();
+        + (int) options.watch().toSeconds()
+            * (options.eachSite() ? sites.groupBySite(order).size() : 1);
   }
 
   /**
@@ -116,7 +118,7 @@ final class RolloutTrialRunner {
     verifyClients(site);
     if (watch.isPositive()) {
       progress.accept(site.prefix() + "watching the trial for " + watch.toSeconds() + " s");
-      keepWatching(site, begun.plus(watch));
+      keepWatching(begun.plus(watch));
     }
     Instant suspectDeadline = ticker.now().plus(MAX_SUSPECT_WAIT);
     while ((site.isSuspect(rules) && ticker.now().isBefore(suspectDeadline))
@@ -133,11 +135,11 @@ final class RolloutTrialRunner {
     unverified.addAll(site.unverified());
   }
 
-  private void keepWatching(SiteClientMonitor site, Instant end) {
+  private void keepWatching(Instant end) {
     Instant nextHealthPoll = ticker.now().plus(HEALTH_INTERVAL);
     while (ticker.now().isBefore(end)) {
       ticker.sleep();
-      verifyClients(site);
+      verifyClientsAgain();
       if (!ticker.now().isBefore(nextHealthPoll)) {
         verifyDirectorsAgain();
         nextHealthPoll = ticker.now().plus(HEALTH_INTERVAL);

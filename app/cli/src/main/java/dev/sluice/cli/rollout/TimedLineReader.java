@@ -50,8 +50,11 @@ final class TimedLineReader {
 
   private Optional<String> next(Duration silence) {
     try {
-      return Objects.requireNonNullElse(
-          queue.poll(silence.toMillis(), TimeUnit.MILLISECONDS), Optional.empty());
+      Optional<String> line = queue.poll(silence.toMillis(), TimeUnit.MILLISECONDS);
+      if (Optional.empty().equals(line)) {
+        queue.add(line); // A later call must see the end, too.
+      }
+      return Objects.requireNonNullElse(line, Optional.empty());
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return Optional.empty();

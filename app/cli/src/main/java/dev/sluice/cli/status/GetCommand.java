@@ -40,6 +40,7 @@ public final class GetCommand implements Subcommand {
           "checks",
           "bfd",
           "peers",
+          "directors",
           "vrrp",
           "blocks");
 
@@ -50,10 +51,11 @@ public final class GetCommand implements Subcommand {
   private static final String BLOCKS = "blocks";
 
   /**
-   * The kinds that are read from the report's services. For all other kinds, a smaller report
-   * without services is enough.
+   * The kinds that need the report's services, or the rates that come with them. For all other
+   * kinds, a smaller report without services is enough.
    */
-  private static final List<String> KINDS_NEEDING_SERVICES = List.of("services", "reals", "checks");
+  private static final List<String> KINDS_NEEDING_SERVICES =
+      List.of("services", "reals", "checks", "directors");
 
   @Override
   public void declare(CommandSpec spec) {

@@ -6,6 +6,7 @@ import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.SyncState;
 import dev.sluice.cli.text.ProblemEntry;
 import dev.sluice.cli.text.RemedyDeduplicator;
+import dev.sluice.cli.text.SharedProblems;
 import dev.sluice.cli.text.TextTable;
 import dev.sluice.linux.Wording;
 import java.time.Instant;
@@ -29,6 +30,7 @@ public final class PeerStatusFormatter {
       StatusReport report, Instant now, boolean wide, RemedyDeduplicator remedies) {
     var table = new TextTable("  ");
     boolean hasServices = !StatusReportFormatter.isVrrpOnly(report);
+    var shared = new SharedProblems(report.peers(), report.problems());
     for (StatusReport.Peer peer : report.peers()) {
       PeerState state = peer.state();
       table.row(
@@ -41,13 +43,14 @@ public final class PeerStatusFormatter {
           countIfNonZero("", peer.unknown(), " connections of services that this director lacks"),
           countIfNonZero("", peer.homeless(), " connections did not fit into the table"),
           countIfNonZero("", peer.clashed(), " connections lost to port conflicts"));
-      appendProblemRows(table, state, now, remedies);
+      appendProblemRows(table, state, shared, now, remedies);
       if (state != null && state.sync() == SyncState.DOWN) {
         table.row("    " + peer.taking().reason());
       } else if (state != null && state.sync() == SyncState.SYNCING) {
         table.row("    " + describeBothDirections(peer));
       }
     }
+    appendSharedRows(table, shared, now, remedies);
     return table.text();
   }
 
@@ -56,6 +59,7 @@ public final class PeerStatusFormatter {
    */
   static String table(List<StatusReport.Peer> peers, Instant now, boolean wide) {
     var remedies = new RemedyDeduplicator();
+    var shared = new SharedProblems(peers, List.of());
     var table = new TextTable("  ");
     for (StatusReport.Peer peer : peers) {
       table.row(
@@ -67,8 +71,9 @@ public final class PeerStatusFormatter {
           countIfNonZero("", peer.unknown(), " connections of services that this director lacks"),
           countIfNonZero("", peer.homeless(), " connections did not fit into the table"),
           countIfNonZero("", peer.clashed(), " connections lost to port conflicts"));
-      appendProblemRows(table, peer.state(), now, remedies);
+      appendProblemRows(table, peer.state(), shared, now, remedies);
     }
+    appendSharedRows(table, shared, now, remedies);
     return table.text();
   }
 
@@ -92,23 +97,46 @@ public final class PeerStatusFormatter {
    * that the peer did not send.
    */
   private static void appendProblemRows(
-      TextTable table, @Nullable PeerState state, Instant now, RemedyDeduplicator remedies) {
+      TextTable table,
+      @Nullable PeerState state,
+      SharedProblems shared,
+      Instant now,
+      RemedyDeduplicator remedies) {
     if (state == null) {
       return;
     }
     int more = Objects.requireNonNullElse(state.troubleCount(), 0);
     for (ProblemGroup group : state.problemGroups()) {
-      table.row("    its Trouble: " + group.line());
-      table.row(
-          "        "
-              + new ProblemEntry(group, null).heading(now)
-              + "; remedy there: "
-              + remedies.remedyOrReference(group.problem(), group.problem().code()));
+      if (!shared.isShared(group)) {
+        table.row("    its Trouble: " + group.line());
+        table.row(remedyRow(group, now, remedies));
+      }
       more -= group.count();
     }
     if (more > 0) {
       table.row("    and " + more + " more: run 'sluice status' there");
     }
+  }
+
+  private static void appendSharedRows(
+      TextTable table, SharedProblems shared, Instant now, RemedyDeduplicator remedies) {
+    for (SharedProblems.Entry entry : shared.all()) {
+      String names = String.join(", ", entry.peers());
+      if (entry.isAlsoHere()) {
+        table.row(
+            "also on " + names + ": " + entry.group().problem().code() + ", as under Trouble");
+      } else if (entry.isShared()) {
+        table.row("Trouble on " + names + ": " + entry.group().line());
+        table.row(remedyRow(entry.group(), now, remedies));
+      }
+    }
+  }
+
+  private static String remedyRow(ProblemGroup group, Instant now, RemedyDeduplicator remedies) {
+    return "        "
+        + new ProblemEntry(group, null).heading(now)
+        + "; remedy there: "
+        + remedies.remedyOrReference(group.problem(), group.problem().code());
   }
 
   private static String describeBothDirections(StatusReport.Peer peer) {

@@ -47,6 +47,10 @@ public final class StatusJsonSelector {
             case "groups" -> list(status, "sync_groups");
             case "trackers" -> trackers(status);
             case "vips" -> vips(status);
+            case "directors" ->
+                status.get("cluster") instanceof Map<?, ?> cluster
+                    ? list(cluster, kind)
+                    : List.of();
             case "blocks" -> list(JSON.fromJsonObject(blocks), kind);
             default -> list(status, kind);
           });

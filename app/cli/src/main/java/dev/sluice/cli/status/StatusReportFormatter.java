@@ -100,6 +100,9 @@ public final class StatusReportFormatter {
     if (!report.bfd().isEmpty()) {
       section(out, "BFD", bfd());
     }
+    if (report.cluster() != null) {
+      section(out, "Directors", ClusterStatusFormatter.of(report.cluster()));
+    }
     if (!report.peers().isEmpty()) {
       section(out, "Peers", PeerStatusFormatter.of(report, now, wide, remedies));
     }
@@ -155,6 +158,8 @@ public final class StatusReportFormatter {
       case "vips" -> vrrp.vips();
       case "bfd" -> bfd();
       case "peers" -> peers();
+      case "directors" ->
+          report.cluster() == null ? "" : ClusterStatusFormatter.of(report.cluster());
       default -> services.checks();
     };
   }

@@ -11,7 +11,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,13 +18,13 @@ import org.jspecify.annotations.Nullable;
  * sluice status}. An entry is a group of similar problems, together with the director that has
  * them.
  *
- * @param peer the name of the director that has the problems, or null for this director
+ * @param peer the names of the directors that have the problems, or null for this director
  */
 public record ProblemEntry(ProblemGroup group, @Nullable String peer) {
   /**
    * Returns this director's problems and the critical problems of its peers, worst first. The
    * peers' problems are included because a backup has no clients, so its own problems would not
-   * show an outage.
+   * show an outage. A problem that several directors share has one entry.
    *
    * @param ungrouped whether each problem of this director gets its own entry instead of being
    *     grouped
@@ -40,25 +39,32 @@ public record ProblemEntry(ProblemGroup group, @Nullable String peer) {
             : ProblemListSorter.fold(report.problems());
     List<ProblemEntry> entries = new ArrayList<>();
     own.forEach(group -> entries.add(new ProblemEntry(group, null)));
-    report.peers().forEach(peer -> entries.addAll(criticalOf(peer)));
+    List<StatusReport.Peer> troubled =
+        report.peers().stream().filter(ProblemEntry::hasCritical).toList();
+    if (!troubled.isEmpty()) {
+      for (SharedProblems.Entry entry : new SharedProblems(troubled, report.problems()).all()) {
+        if (isCritical(entry.group()) && !entry.isAlsoHere()) {
+          entries.add(new ProblemEntry(entry.group(), String.join(", ", entry.peers())));
+        }
+      }
+    }
     entries.sort(Comparator.comparing(entry -> entry.problem().severity()));
     return entries;
   }
 
   /**
-   * Returns the critical problems of a peer. The list is empty while the peer is down, because its
-   * last report may be out of date.
+   * Returns whether a peer has a critical problem. A peer that is down has none, because its last
+   * report may be out of date.
    */
-  public static List<ProblemEntry> criticalOf(StatusReport.Peer peer) {
+  public static boolean hasCritical(StatusReport.Peer peer) {
     PeerState state = peer.state();
-    if (state == null || state.sync() == SyncState.DOWN) {
-      return List.of();
-    }
-    String name = Objects.requireNonNullElse(state.name(), peer.address());
-    return state.problemGroups().stream()
-        .filter(group -> group.problem().severity() == Severity.CRITICAL)
-        .map(group -> new ProblemEntry(group, name))
-        .toList();
+    return state != null
+        && state.sync() != SyncState.DOWN
+        && state.problemGroups().stream().anyMatch(ProblemEntry::isCritical);
+  }
+
+  private static boolean isCritical(ProblemGroup group) {
+    return group.problem().severity() == Severity.CRITICAL;
   }
 
   /** Returns the total number of problems in these entries. */

@@ -113,7 +113,7 @@ final class TopHeaderRenderer {
     if (state.sync() == SyncState.DOWN) {
       return new Span(name + " NO ANSWER", Style.BAD);
     }
-    if (!ProblemEntry.criticalOf(peer).isEmpty()) {
+    if (ProblemEntry.hasCritical(peer)) {
       return new Span(name + " CRITICAL", Style.BAD);
     }
     int problemCount = Objects.requireNonNullElse(state.troubleCount(), 0);

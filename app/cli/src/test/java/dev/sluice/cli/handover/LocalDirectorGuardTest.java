@@ -12,7 +12,9 @@ import dev.sluice.api.request.Request;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.cli.CommandLine;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -61,6 +63,15 @@ class LocalDirectorGuardTest {
     assertThat(result.err()).contains(advice);
     assertThat(result.exitCode()).isEqualTo(2);
     assertThat(commands).isEmpty();
+  }
+
+  @Test
+  void aLostLoginSaysThatTheOtherDirectorMayBeDrained() throws IOException {
+    Path ssh = Files.writeString(folder.resolve("drops"), "#!/bin/sh\nread -r request; exit 255\n");
+    Files.setPosixFilePermissions(ssh, PosixFilePermissions.fromString("rwx------"));
+    String command = "drain director lb2 --remote --ssh=" + ssh;
+    assertThat(run(command + " --wait").err()).contains("lb2 may already be drained");
+    assertThat(run(command + " --dry-run").err()).contains("lb2").doesNotContain("may already");
   }
 
   @Test

@@ -159,6 +159,17 @@ class ClientLossRulesTest extends ClientRig {
   }
 
   @Test
+  void eachSiteHoldsAfterAllThree() {
+    start(1, List.of());
+    Duration usual = time(() -> apply(SCHEDULER));
+    start(1, List.of());
+    watch = Duration.ofMinutes(10);
+    eachSite = true;
+    assertThat(time(() -> assertThat(apply(SCHEDULER).result()).isEqualTo(RolloutResult.DONE)))
+        .isEqualTo(usual.plus(watch.multipliedBy(3)));
+  }
+
+  @Test
   void watchCatchesALossThatBeginsLate() {
     List<Group> filling =
         List.of(

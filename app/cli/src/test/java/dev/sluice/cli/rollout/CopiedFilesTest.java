@@ -32,7 +32,15 @@ class CopiedFilesTest extends RolloutRig {
   @Override
   RolloutOptions options() {
     return new RolloutOptions(
-        force, skipped, dryRun, allowedLosses, watch, false, copies, CommandWording.PLAIN);
+        force,
+        skipped,
+        dryRun,
+        allowedLosses,
+        watch,
+        eachSite,
+        false,
+        copies,
+        CommandWording.PLAIN);
   }
 
   /** Every configuration names these files, and {@link #C} also names "extra". */

@@ -376,8 +376,13 @@ final class FakeMachine implements RolloutAgentHost {
   }
 
   @Override
+  public AgentDrain startDrain(Step.Drain step) {
+    throw new UnsupportedOperationException("a rollout drains nothing");
+  }
+
+  @Override
   public KnownRevisions revisions() {
-    return new KnownRevisions(revision, missed);
+    return new KnownRevisions(revision, missed, null);
   }
 
   @Override

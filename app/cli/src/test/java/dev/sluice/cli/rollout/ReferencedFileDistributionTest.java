@@ -27,7 +27,15 @@ class ReferencedFileDistributionTest extends RolloutRig {
   @Override
   RolloutOptions options() {
     return new RolloutOptions(
-        force, skipped, dryRun, allowedLosses, watch, false, copies, CommandWording.PLAIN);
+        force,
+        skipped,
+        dryRun,
+        allowedLosses,
+        watch,
+        eachSite,
+        false,
+        copies,
+        CommandWording.PLAIN);
   }
 
   private static SuppliedFile file(String text) {

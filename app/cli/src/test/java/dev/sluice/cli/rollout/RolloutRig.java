@@ -42,6 +42,7 @@ abstract class RolloutRig {
   List<String> skipped = List.of();
   List<String> allowedLosses = List.of();
   Duration watch = Duration.ZERO;
+  boolean eachSite;
   Map<String, String> sites = Map.of();
 
   /** The clock of the command and of all directors. */
@@ -138,7 +139,7 @@ abstract class RolloutRig {
 
   RolloutOptions options() {
     return new RolloutOptions(
-        force, skipped, dryRun, allowedLosses, watch, false, List.of(), wording);
+        force, skipped, dryRun, allowedLosses, watch, eachSite, false, List.of(), wording);
   }
 
   RolloutAnswer run(RolloutGoal goal, List<Member> members) {

@@ -33,7 +33,15 @@ class UndoneChangeCheckTest extends RolloutRig {
   @Override
   RolloutOptions options() {
     return new RolloutOptions(
-        force, skipped, dryRun, allowedLosses, watch, allowUndo, List.of(), CommandWording.PLAIN);
+        force,
+        skipped,
+        dryRun,
+        allowedLosses,
+        watch,
+        eachSite,
+        allowUndo,
+        List.of(),
+        CommandWording.PLAIN);
   }
 
   private RolloutAnswer applyCopy(

@@ -45,12 +45,15 @@ class ProblemAndSymptomFormatterTest {
   @Test
   void theStatusPrintsEachRemedyOnce() {
     var screen = new ByteArrayOutputStream();
-    new StatusReportFormatter(report(outage(), peer("in_sync", outage())), NOW, true)
+    // With one service fewer, the peer's warning is not the same as this director's.
+    List<Problem> fewer = outage().subList(2, outage().size());
+    new StatusReportFormatter(report(outage(), peer("in_sync", fewer)), NOW, true)
         .print(new PrintStream(screen, true, StandardCharsets.UTF_8), CommandWording.PLAIN);
     assertThat(screen.toString(StandardCharsets.UTF_8))
         .containsOnlyOnce("start its servers")
         .containsOnlyOnce("start it\n")
-        .contains("remedy    the same as for service_down above")
+        .containsOnlyOnce("shop is down")
+        .contains("remedy    the same as for servers_down above")
         .contains("remedy there: the same as for servers_down above");
   }
 

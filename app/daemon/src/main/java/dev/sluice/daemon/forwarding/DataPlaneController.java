@@ -422,11 +422,20 @@ public final class DataPlaneController {
     DataPlane current = plane;
     if (current != null) {
       holdResets(TcpResetSuppression.NONE);
+      current.leave();
       if (!keepForwarding) {
         current.remove();
       }
       current.close();
       plane = null;
+    }
+  }
+
+  /** Prepares the plane for this daemon's end. Any thread may call this method. */
+  public void leave() {
+    DataPlane current = plane;
+    if (current != null) {
+      current.leave();
     }
   }
 

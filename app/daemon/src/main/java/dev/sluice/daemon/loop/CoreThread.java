@@ -23,6 +23,9 @@ import java.util.function.Supplier;
  * wait for its own queue.
  */
 public final class CoreThread implements CoreExecutor {
+  /** The thread's name. */
+  public static final String NAME = "sluice-core";
+
   /** The timeout for a read-only query. */
   public static final long QUERY_TIMEOUT_MILLIS = 5_000;
 

@@ -14,6 +14,7 @@ import dev.sluice.lvs.connection.PlaneSyncSettings;
 import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.lvs.connection.SyncedConnection.Server;
 import dev.sluice.sync.ConnectionTableAccess;
+import dev.sluice.sync.CopyAdmission;
 import dev.sluice.sync.ipvs.KernelConnectionStore;
 import dev.sluice.sync.machine.MissingServerTracker;
 import java.net.InetAddress;
@@ -237,12 +238,12 @@ final class PlaneConnectionAccess implements ConnectionTableAccess {
 
   @Override
   public ConnectionStore.@Nullable InsertResult insert(List<SyncedConnection> connections) {
-    return insert(null, connections);
+    return insert(null, connections, new CopyAdmission.OwnSite());
   }
 
   @Override
   public ConnectionStore.@Nullable InsertResult insert(
-      @Nullable InetAddress peer, List<SyncedConnection> connections) {
+      @Nullable InetAddress peer, List<SyncedConnection> connections, CopyAdmission admission) {
     if (plane.get() == null && !scope.idle()) {
       return null;
     }
@@ -259,7 +260,7 @@ final class PlaneConnectionAccess implements ConnectionTableAccess {
                     SyncedConnection.afterWaiting(connections, now - arrived);
                 return peer == null
                     ? store.insert(aged)
-                    : missingServers.insert(peer, aged, now, store::insert);
+                    : missingServers.insert(peer, aged, now, all -> admission.insert(store, all));
               })
           .get();
     } catch (InterruptedException e) {

@@ -3,6 +3,7 @@ package dev.sluice.daemon.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.daemon.process.MemoryShortageWatch.Memory;
+import dev.sluice.linux.process.ThreadDelays.Share;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -31,5 +32,16 @@ class MemoryShortageWatchTest {
 
     assertThat(memory.isShort(before)).isEqualTo(isShort);
     assertThat(memory.pause()).hasMillis(pause);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"14, 600, true", "1, 100, false", "300, 700, false"})
+  void onlyADaemonThatWaitsLongAndHardlyRunsIsStarved(long ranMs, long waitedMs, boolean starved) {
+    var before = new Share(7_000_000_000L, 9_000_000_000L);
+    var now =
+        new Share(
+            before.runningNanos() + ranMs * 1_000_000,
+            before.waitingNanos() + waitedMs * 1_000_000);
+    assertThat(MemoryShortageWatch.isStarved(before, now)).isEqualTo(starved);
   }
 }

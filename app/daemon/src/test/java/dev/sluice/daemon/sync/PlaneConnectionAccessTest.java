@@ -13,6 +13,7 @@ import dev.sluice.lvs.connection.ConnectionStore;
 import dev.sluice.lvs.connection.PlaneSyncSettings;
 import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.lvs.connection.SyncedConnection.Server;
+import dev.sluice.sync.CopyAdmission;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -73,7 +74,7 @@ class PlaneConnectionAccessTest {
   }
 
   private void receive(SyncedConnection... all) {
-    var _ = connections.insert(PEER, List.of(all));
+    var _ = connections.insert(PEER, List.of(all), new CopyAdmission.OwnSite());
   }
 
   @Test
@@ -122,7 +123,7 @@ class PlaneConnectionAccessTest {
             core, clock, () -> plane(store), (_, _) -> false, (_, _) -> false);
 
     var _ = busy.insert(List.of(to(OURS, false)));
-    var _ = busy.insert(PEER, List.of(to(OURS, false)));
+    var _ = busy.insert(PEER, List.of(to(OURS, false)), new CopyAdmission.OwnSite());
 
     assertThat(entered).extracting(c -> ((SyncedConnection) c).idle()).containsExactly(200, 200);
   }
@@ -174,7 +175,7 @@ class PlaneConnectionAccessTest {
     otherSite.add(PEER);
     assertThat(connections.missingServers()).isEmpty();
 
-    assertThat(connections.insert(PEER, List.of(to(THEIRS, false))))
+    assertThat(connections.insert(PEER, List.of(to(THEIRS, false)), new CopyAdmission.OwnSite()))
         .isEqualTo(new ConnectionStore.InsertResult(1, 0, 0));
     assertThat(connections.missingServerUsedAt(PEER)).isNull();
   }

@@ -140,8 +140,8 @@ public enum ProblemCode {
       "give both directors the same services ('sluice diff --peer'), and restore this director's access to its servers"),
   CLIENTS_MISDIRECTED(
       WARNING,
-      "Clients of a VIP have been arriving for 10 s at a director that does not have the VIP. They fail when that director goes down, or already now if it neither forwards them with eBPF nor routes them to the master. The master repeats its gratuitous ARP if connection sync runs.",
-      "on the router with that MAC address, delete the VIP's ARP or neighbor entry or correct its route, and make it accept gratuitous ARP"),
+      "Clients of a VIP have been arriving for 10 s at a director that does not have the VIP. They fail when that director goes down, or already now if it neither forwards them with eBPF nor routes them to the master. The master repeats its gratuitous ARP if connection sync runs. For an announced VIP: a director with the class up has lost its clients while a peer keeps them, or one with a worse class than a peer keeps getting new clients. With DNS failover: a site keeps getting new clients more than 5 minutes after its drain.",
+      "on the router with that MAC address, delete the VIP's ARP or neighbor entry or correct its route, and make it accept gratuitous ARP; for an announced VIP, check how the routers pass on and rank its routes; with DNS failover, check the name servers' health checks and the TTL"),
   ALL_DIRECTORS_DRAINED(
       WARNING,
       "Every director is drained, and one of them serves anyway.",

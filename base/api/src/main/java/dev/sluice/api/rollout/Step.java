@@ -44,7 +44,27 @@ public sealed interface Step {
     CONFIRM,
     /** Undoes {@link Begin}, {@link Try} and {@link Warn}. Answered by {@link Aborted}. */
     ABORT,
+    /** Waits a moment for more of the output of a {@link Drain}. Answered by {@link Output}. */
+    AWAIT_DRAIN,
   }
+
+  /**
+   * Starts {@code drain} or {@code undrain} for this director or machine, and needs no {@link
+   * Plain#OPEN}. The response is {@link Output}.
+   *
+   * @param arguments the command line without {@code sluice}
+   * @param user the operator, for the daemon's log
+   */
+  @Json
+  record Drain(List<String> arguments, String user) implements Step {}
+
+  /**
+   * The lines that a {@link Drain} has printed since the last response.
+   *
+   * @param exitStatus null while the command runs
+   */
+  @Json
+  record Output(List<String> out, List<String> err, @Nullable Integer exitStatus) {}
 
   /**
    * Sends the new files for checking. Messages refer to them as {@code name}. The response is

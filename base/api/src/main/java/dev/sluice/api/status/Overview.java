@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  *     one entry
  * @param ratesLack the directors whose clients are missing from the services' rates, each as a
  *     sentence with the reason
+ * @param cluster every director with its state and its clients; null without peers
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record Overview(
@@ -48,7 +49,8 @@ public record Overview(
     @Nullable SiteReport site,
     boolean sharesChanges,
     List<ProblemGroup> problemGroups,
-    List<String> ratesLack) {
+    List<String> ratesLack,
+    @Nullable ClusterReport cluster) {
 
   /**
    * A director of the cluster.

@@ -50,6 +50,7 @@ import org.jspecify.annotations.Nullable;
  *     overrides}
  * @param ratesLack the directors whose clients are missing from the services' rates, each as a
  *     sentence with the reason
+ * @param cluster every director with its state and its clients; null without peers
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record StatusReport(
@@ -82,7 +83,8 @@ public record StatusReport(
     List<Problem> problems,
     long revision,
     int blockCount,
-    List<String> ratesLack) {
+    List<String> ratesLack,
+    @Nullable ClusterReport cluster) {
 
   /** Derives the field {@code warnings} from the problems. */
   public static List<String> warningsOf(List<Problem> all) {

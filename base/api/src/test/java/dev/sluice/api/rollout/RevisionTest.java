@@ -78,7 +78,7 @@ class RevisionTest {
     Revision any = edit(NEW, Long.MIN_VALUE + 1, 300);
     var known =
         new KnownRevisions(
-            any, List.of(new KnownRevisions.OfDirector(new Member("a", "::1"), OLD)));
+            any, List.of(new KnownRevisions.OfDirector(new Member("a", "::1"), OLD)), OLD);
 
     assertThat(NEW.line()).isEqualTo("2 2 2 c9 0 c8 64");
     assertThat(Revision.parse(any.line())).isEqualTo(any);

@@ -13,6 +13,7 @@ import dev.sluice.config.model.service.Kubernetes;
 import dev.sluice.config.model.service.LvsDefs;
 import dev.sluice.config.model.service.SelectedService;
 import dev.sluice.config.model.service.Site;
+import dev.sluice.config.model.service.SiteLayout;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.model.track.TrackedObject;
 import dev.sluice.config.model.track.TrackerDefs;
@@ -40,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  *     other directors
  * @param announce the BGP announcements, or null if no address is announced to routers
  * @param site this director's site, or null if it belongs to none
+ * @param siteLayout which servers are in other sites, or null if this director has no site
  * @param api the settings of the HTTP API, or null if the API is off
  * @param kubernetes the Kubernetes integration, or null if it is off
  * @param cluster the directors that share the file, or null if the file does not list them
@@ -58,6 +60,7 @@ public record Configuration(
     @Nullable ConnectionSync connectionSync,
     @Nullable Announce announce,
     @Nullable Site site,
+    @Nullable SiteLayout siteLayout,
     @Nullable ApiSettings api,
     List<FloatingAddress> floatingAddresses,
     @Nullable Kubernetes kubernetes,
@@ -129,6 +132,7 @@ public record Configuration(
         connectionSync,
         announced,
         site,
+        siteLayout,
         api,
         floatingAddresses,
         kubernetes,

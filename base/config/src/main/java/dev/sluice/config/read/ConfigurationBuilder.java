@@ -6,6 +6,7 @@ import dev.sluice.config.model.address.VirtualAddress;
 import dev.sluice.config.model.check.ClientCertificate;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.Site;
+import dev.sluice.config.model.service.SiteLayout;
 import dev.sluice.config.model.track.TrackGroup;
 import dev.sluice.config.read.announce.AnnounceBuilder;
 import dev.sluice.config.read.api.ApiBuilder;
@@ -78,6 +79,7 @@ public final class ConfigurationBuilder extends ParsedValues {
   public @Nullable AnnounceBuilder announce;
   public @Nullable KubernetesBuilder kubernetes;
   public @Nullable Site site;
+  public @Nullable SiteLayout siteLayout;
   public @Nullable TextSpan siteAt;
 
   /**

@@ -161,6 +161,7 @@ public final class ConfigurationLoader {
                     config.kubernetes != null && config.kubernetes.announces(),
                     context),
             config.site,
+            config.siteLayout,
             ApiBuilder.build(config.apis, cluster, context),
             floating,
             config.kubernetes == null

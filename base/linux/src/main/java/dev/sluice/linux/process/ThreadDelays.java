@@ -12,6 +12,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,9 +30,19 @@ public final class ThreadDelays implements AutoCloseable {
    */
   public record Totals(long majorFaults, long collectionNanos, long cpuWaitNanos) {}
 
+  /**
+   * How much CPU the process gets, since it started.
+   *
+   * @param runningNanos the CPU time of all its threads
+   * @param waitingNanos the time that the observed thread has waited for a CPU
+   */
+  public record Share(long runningNanos, long waitingNanos) {}
+
   private static final CFunction GETRUSAGE = Sys.bind("getrusage");
   private static final int RUSAGE_SELF = 0;
   private static final int RUSAGE_BYTES = 144;
+  private static final int RU_UTIME = 0;
+  private static final int RU_STIME = 16;
   private static final int RU_MAJFLT = 72;
 
   private final MemorySegment usage = Arena.ofAuto().allocate(RUSAGE_BYTES, Long.BYTES);
@@ -54,6 +65,18 @@ public final class ThreadDelays implements AutoCloseable {
     }
   }
 
+  /** Starts to observe the thread with this name, if there is one and none is observed yet. */
+  public void attach(String threadName) {
+    if (own == null) {
+      own =
+          ThreadScheduling.threads().stream()
+              .filter(task -> ThreadScheduling.threadName(task).equals(threadName))
+              .findFirst()
+              .map(ThreadDelays::open)
+              .orElse(null);
+    }
+  }
+
   private static @Nullable RandomAccessFile open(Path task) {
     try {
       return new RandomAccessFile(task.resolve("schedstat").toFile(), "r");
@@ -69,6 +92,17 @@ public final class ThreadDelays implements AutoCloseable {
         usage.get(JAVA_LONG, RU_MAJFLT),
         collecting.running(),
         collecting.waiting() + times(own).waiting());
+  }
+
+  /** Reads the process's CPU time, and how long the observed thread has waited. */
+  public Share share() {
+    int _ = GETRUSAGE.call(ThreadBuffers.current().errno, RUSAGE_SELF, address(usage));
+    return new Share(timevalNanos(RU_UTIME) + timevalNanos(RU_STIME), times(own).waiting());
+  }
+
+  private long timevalNanos(int offset) {
+    return TimeUnit.SECONDS.toNanos(usage.get(JAVA_LONG, offset))
+        + TimeUnit.MICROSECONDS.toNanos(usage.get(JAVA_LONG, offset + Long.BYTES));
   }
 
   private record Times(long running, long waiting) {}

@@ -213,7 +213,7 @@ public final class ThreadScheduling {
         .toList();
   }
 
-  private static List<Path> threads() {
+  static List<Path> threads() {
     try (Stream<Path> tasks = Files.list(Path.of("/proc/self/task"))) {
       return tasks.toList();
     } catch (IOException | UncheckedIOException e) {

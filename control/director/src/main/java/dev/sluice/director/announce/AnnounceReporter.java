@@ -247,12 +247,16 @@ public record AnnounceReporter(
    */
   public DirectorAnswer.Announced toMoveResult(
       AnnouncementStatus announcement, @Nullable RouteClass to) {
+    InetAddress address = announcement.address();
+    List<SyncSnapshot.Peer> all = announcingPeers(address);
+    List<SyncSnapshot.Peer> up =
+        all.stream()
+            .filter(peer -> peer.summary() != null && peer.summary().backupCause(address) == null)
+            .toList();
     return new DirectorAnswer.Announced(
-        Addresses.text(announcement.address()),
+        Addresses.text(address),
         state(to),
-        announcingPeers(announcement.address()).stream()
-            .map(peer -> Addresses.text(peer.address()))
-            .toList(),
+        (up.isEmpty() ? all : up).stream().map(peer -> Addresses.text(peer.address())).toList(),
         /* obstacle= */ null);
   }
 

@@ -136,6 +136,7 @@ public final class KubernetesServiceSource {
         plan.scripts(),
         plan.notifyInitialState(),
         plan.inCluster(),
+        plan.site(),
         plan.plane());
   }
 

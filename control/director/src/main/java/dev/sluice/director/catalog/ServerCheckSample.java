@@ -2,6 +2,7 @@ package dev.sluice.director.catalog;
 
 import dev.sluice.check.CheckId;
 import dev.sluice.check.ProbeReport;
+import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
@@ -29,6 +30,10 @@ public final class ServerCheckSample {
       }
     }
     servers.values().removeIf(ServerProbeProgress::hasPassed);
+  }
+
+  public VirtualServer.Key pool() {
+    return pool.key();
   }
 
   /** Returns the checks to run. */

@@ -140,8 +140,7 @@ public final class ServiceSourceMerger {
       return false;
     }
 
-    plan =
-        withoutOverrides().withPools(overrides.applyTo(withoutOverrides().pools(), now.instant()));
+    plan = withoutOverrides().withPools(overrides.applyInSite(withoutOverrides(), now.instant()));
     nextOverrideDeadline = overrides.nextDeadline(now.instant());
     stale = false;
     return true;

@@ -11,6 +11,7 @@ import dev.sluice.director.catalog.ServiceReconciler;
 import dev.sluice.director.catalog.ServiceSourceMerger;
 import dev.sluice.director.cluster.SharedOverrides;
 import dev.sluice.director.drain.RemainingServersCheck;
+import dev.sluice.director.drain.RemoteSiteTracker;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.override.AddedServerValidator;
 import dev.sluice.director.override.AddressWideDrains;
@@ -64,6 +65,7 @@ public final class RuntimeChangeManager {
   private final ServiceReconciler services;
   private final SharedOverrides shared;
   private final ClientBlockValidator blockValidator;
+  private final RemoteSiteTracker sites;
   private final EffectOutbox out;
   private final Queue<DirectorInput.ChangeRequested> queuedCommands = new ArrayDeque<>();
   private final ReplacedServiceTracker replacedServices = new ReplacedServiceTracker();
@@ -135,12 +137,14 @@ public final class RuntimeChangeManager {
       ServiceReconciler services,
       SharedOverrides shared,
       ClientBlockValidator blockValidator,
+      RemoteSiteTracker sites,
       EffectOutbox out) {
     this.sources = sources;
     this.catalog = catalog;
     this.services = services;
     this.shared = shared;
     this.blockValidator = blockValidator;
+    this.sites = sites;
     this.out = out;
     this.closedReason =
         options.services() ? null : "this daemon runs VRRP only (--vrrp): it has no services";
@@ -292,7 +296,11 @@ public final class RuntimeChangeManager {
     ServiceChanges request = command.request();
     RemainingServersCheck remainingServers =
         RemainingServersCheck.of(
-            request.changes(), catalog.plan(), catalog::pool, catalog::serversFailingClients);
+            request.changes(),
+            catalog.plan(),
+            catalog::pool,
+            catalog::serversFailingClients,
+            sites.undrainedSites());
     if (remainingServers.refusal() != null) {
       reject(command, false, remainingServers.refusal());
       return;

@@ -69,8 +69,10 @@ public final class ConfigRevisionTracker {
   private final Set<String> aheadAtConnect = new HashSet<>();
 
   private KnownRevisions known = KnownRevisions.NONE;
+  private @Nullable Revision skipped;
   private PeerReport.@Nullable FileRevision publishedRevision;
   private boolean changed;
+  private boolean stopping;
   private long behindSinceNanos = ClockReading.NEVER;
   private boolean problemActive;
 
@@ -85,6 +87,8 @@ public final class ConfigRevisionTracker {
     switch (input) {
       case DirectorInput.RevisionsRestored(KnownRevisions stored) -> {
         local = stored.own();
+        known = stored;
+        skipped = stored.skipped();
         stored
             .missed()
             .forEach(entry -> peerRevisions.put(entry.director().address(), entry.revision()));
@@ -144,6 +148,11 @@ public final class ConfigRevisionTracker {
     reportsByLink = next;
   }
 
+  /** A director that is stopping misses a rollout like one that has stopped. */
+  public void onStopRequested() {
+    stopping = true;
+  }
+
   private void onReport(InetAddress link, PeerReport.FileRevision report) {
     String address = report.director();
     memberAddresses.put(link, address);
@@ -166,6 +175,11 @@ public final class ConfigRevisionTracker {
     }
     if (!reportsByLink.containsKey(link)) {
       aheadAtConnect.add(address);
+    } else if (!stopping
+        && known.lacksOnlySkipped()
+        && previous != null
+        && !previous.includes(revision)) {
+      skipped = skipped == null ? revision : skipped.including(revision);
     }
   }
 
@@ -187,7 +201,8 @@ public final class ConfigRevisionTracker {
     List<String> ahead = missed.stream().map(entry -> entry.director().address()).toList();
     aheadAtConnect.retainAll(ahead);
     peerRevisions.keySet().removeIf(address -> !isReporting(address) && !ahead.contains(address));
-    known = new KnownRevisions(local, missed);
+    skipped = missed.isEmpty() ? null : skipped;
+    known = new KnownRevisions(local, missed, skipped);
     publishedRevision =
         self == null ? null : new PeerReport.FileRevision(self.address(), local.line());
     // Store nothing if no rollout has touched the files and none was missed.
@@ -230,6 +245,14 @@ public final class ConfigRevisionTracker {
             .findFirst()
             .map(member -> new OfDirector(member, revision))
             .orElse(null);
+  }
+
+  /**
+   * Returns whether a peer is ahead, but only by rollouts that left this director out on purpose.
+   */
+  public boolean wasSkippedFor(Peer peer) {
+    OfDirector other = revisionOf(peer);
+    return other != null && local.lacks(other.revision()) && known.lacksOnlySkipped();
   }
 
   /**

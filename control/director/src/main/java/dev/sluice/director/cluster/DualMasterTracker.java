@@ -7,23 +7,25 @@ import dev.sluice.sync.machine.SyncTiming;
 import dev.sluice.vrrp.VrrpState;
 import dev.sluice.vrrp.VrrpStatus;
 import java.net.InetAddress;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Protects connections when a VIP moves between two live directors without a planned handover. That
- * happens when a split brain heals, a frozen master wakes up, or a backup preempts. The director
- * that loses the VIP then has connections that the winner may not know.
+ * happens when a split brain heals, a frozen master wakes up, a backup preempts, or a master goes
+ * into FAULT. The director that loses the VIP then has connections that the winner may not know.
  *
  * <p>On the loser, this class lists the {@link #lostAddresses lost addresses}, whose connections
  * are still sent to the peers. On the winner, {@link #isAwaitingLoserConnections} keeps the data
  * plane from resetting unknown connections until the loser's connections have arrived and the
- * servers that were down have been checked again. Both states end after {@code sync_wait} at the
- * latest.
+ * servers that were down have been checked again. Both states end {@code sync_wait} after a peer
+ * has the VIP at the latest.
  *
  * <p>While a split brain lasts, {@link #otherMasters} names the peers that report being MASTER too.
  *
@@ -95,12 +97,12 @@ public final class DualMasterTracker {
   }
 
   /**
-   * Returns whether an instance has been MASTER and is BACKUP now. The director may have missed a
-   * short time as MASTER, which then shows only in {@code masterTerms}, the number of times that
-   * the instance has become MASTER.
+   * Returns whether an instance has been MASTER and is BACKUP or in FAULT now. The director may
+   * have missed a short time as MASTER, which then shows only in {@code masterTerms}, the number of
+   * times that the instance has become MASTER.
    */
   private static boolean hasLost(VrrpStatus.Instance previous, VrrpStatus.Instance current) {
-    return current.state() == VrrpState.BACKUP
+    return (current.state() == VrrpState.BACKUP || current.state() == VrrpState.FAULT)
         && (previous.state() == VrrpState.MASTER || current.masterTerms() > previous.masterTerms());
   }
 
@@ -146,6 +148,25 @@ public final class DualMasterTracker {
       }
     }
     overlaps = next;
+    if (status.instances().stream().anyMatch(this::awaitsSuccessor)) {
+      lostAtNanos = now.nanos();
+    }
+  }
+
+  /** Until a peer takes a lost VIP, gateways keep sending its clients here. */
+  private boolean awaitsSuccessor(VrrpStatus.Instance instance) {
+    if (instance.state() == VrrpState.MASTER
+        || Collections.disjoint(lostAddresses, instance.addresses())) {
+      return false;
+    }
+    List<DirectorSummary.State> states =
+        peers.electionPeers().stream()
+            .flatMap(peer -> Stream.ofNullable(peer.summary()))
+            .flatMap(summary -> summary.routers().stream())
+            .filter(VrrpInstanceSummarizer.of(instance)::isSameVirtualRouter)
+            .map(DirectorSummary.Router::state)
+            .toList();
+    return !states.isEmpty() && !states.contains(DirectorSummary.State.MASTER);
   }
 
   /** Instances in different VRFs can look alike, so all that match must be MASTER. */

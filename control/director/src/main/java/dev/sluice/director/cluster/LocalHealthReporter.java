@@ -15,6 +15,8 @@ import dev.sluice.lvs.ServiceTable.Exclusion;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.lvs.pool.ServiceState;
+import dev.sluice.lvs.symptom.DeadTunnel;
+import dev.sluice.lvs.symptom.ServerWithoutVip;
 import dev.sluice.sync.DirectorHealthReport;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import java.util.HashMap;
@@ -51,6 +53,7 @@ public final class LocalHealthReporter {
   private Set<Long> peerRequestIds = Set.of();
   private @Nullable List<DirectorHealthReport.Service> cachedReport;
   private long servicesVersion;
+  private List<DeadTunnel> deadTunnels = List.of();
 
   public LocalHealthReporter(
       ServiceCatalog catalog,
@@ -119,6 +122,25 @@ public final class LocalHealthReporter {
     counters = new HashMap<>();
     input.services().forEach(service -> counters.put(service.key(), service));
     cachedReport = null;
+  }
+
+  /** Records which tunnels to other sites fail their probes. */
+  public void on(DirectorInput.TunnelsProbed probed) {
+    deadTunnels = probed.dead();
+  }
+
+  /** Returns the tunnels to other sites that fail their probes. */
+  public List<DeadTunnel> deadTunnels() {
+    return deadTunnels;
+  }
+
+  /** Returns a service's active connections to a server when the counters were read. */
+  public long connectionsTo(ServerWithoutVip target) {
+    return Stream.ofNullable(counters.get(target.service()))
+        .flatMap(service -> service.reals().stream())
+        .filter(real -> real.key().address().equals(target.server()))
+        .mapToLong(DataPlane.RealCounters::active)
+        .sum();
   }
 
   /**

@@ -230,14 +230,18 @@ public final class MaglevSyncPolicy {
 
   /**
    * Returns whether the connections that were withheld until the given time have reached the
-   * receiving end of every link that is in sync.
+   * receiving end of every link that is in sync. A lagging link to another site is not waited for.
    *
    * @param direction selects the inbound or the outbound link of a peer
+   * @param allSites whether any link to another site is waited for, if this site has a peer
    */
   public boolean areWithheldConnectionsSynced(
-      Function<Peer, SyncSnapshot.Direction> direction, long sinceNanos) {
+      Function<Peer, SyncSnapshot.Direction> direction, long sinceNanos, boolean allSites) {
+    List<Peer> nearest = peers.nearest(peers.all());
     return exemption.addresses().isEmpty()
         || peers.all().stream()
+            .filter(
+                peer -> (allSites && !direction.apply(peer).lagging()) || nearest.contains(peer))
             .map(direction)
             .allMatch(link ->
                 link.stage() != SyncSnapshot.Stage.IN_STEP || peers.isSyncedPast(link, sinceNanos));

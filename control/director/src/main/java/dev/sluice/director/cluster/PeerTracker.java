@@ -45,6 +45,10 @@ public final class PeerTracker {
   private @Nullable Cluster cluster;
   private boolean reconfigured;
   private List<Peer> all = List.of();
+
+  /** Kept, because each round asks many times, and each peer needs a search of the cluster. */
+  private List<Peer> electionPeers = List.of();
+
   private List<InetAddress> unlisted = List.of();
   private long updatedAtNanos;
 
@@ -58,6 +62,9 @@ public final class PeerTracker {
    */
   private final Set<InetAddress> switchedOver = new HashSet<>();
 
+  /** The peers whose last summary said that they are drained. */
+  private final Set<InetAddress> drained = new HashSet<>();
+
   public PeerTracker(EffectOutbox out) {
     this.out = out;
   }
@@ -69,6 +76,7 @@ public final class PeerTracker {
    */
   public void configure(Configuration next, boolean carries) {
     cluster = next.cluster();
+    electionPeers = electionPeers(all, cluster);
     activeSettings = next.connectionSync();
     syncDaemon =
         !carries
@@ -92,6 +100,7 @@ public final class PeerTracker {
   public void on(DirectorInput.Peers input, ClockReading now) {
     caughtUpAtNanos = isCatchingUp() ? now.nanos() : caughtUpAtNanos;
     all = activeSettings == null ? List.of() : input.peers();
+    electionPeers = electionPeers(all, cluster);
     unlisted = activeSettings == null ? List.of() : input.unlisted();
     updatedAtNanos = now.nanos();
     all.forEach(this::updateStandby);
@@ -102,6 +111,8 @@ public final class PeerTracker {
     if (summary == null) {
       return;
     }
+    boolean isDrained = summary.drainStatus() != null && summary.drainStatus().drained();
+    boolean _ = isDrained ? drained.add(peer.address()) : drained.remove(peer.address());
     HandoverNotice notice = summary.handover();
     if (notice != null && notice.kind() == HandoverNotice.Kind.DRAIN) {
       switchedOver.remove(peer.address());
@@ -117,6 +128,13 @@ public final class PeerTracker {
    */
   public boolean hasSwitchedOver(Peer peer) {
     return switchedOver.contains(peer.address());
+  }
+
+  /**
+   * Returns whether a peer is drained, or was so when it fell silent, since its routes may remain.
+   */
+  public boolean isAnyDrained() {
+    return !drained.isEmpty() && all.stream().anyMatch(peer -> drained.contains(peer.address()));
   }
 
   /** Returns whether connection sync runs. */
@@ -170,7 +188,7 @@ public final class PeerTracker {
    * sites.
    */
   public List<Peer> electionPeers() {
-    return electionPeers(all, cluster);
+    return electionPeers;
   }
 
   /** Returns those of the given peers that may take part in our VRRP elections. */
@@ -178,6 +196,15 @@ public final class PeerTracker {
     return cluster == null
         ? peers
         : peers.stream().filter(p -> !cluster.isInOtherSite(p.address(), p.name())).toList();
+  }
+
+  /**
+   * Returns those of the given peers that are in this site, or all of them if none is. Clients stay
+   * in a site while one of its directors serves them, so other sites have no say in such a move.
+   */
+  public List<Peer> nearest(List<Peer> candidates) {
+    List<Peer> ofThisSite = electionPeers(candidates, cluster);
+    return ofThisSite.isEmpty() ? candidates : ofThisSite;
   }
 
   /** Returns the peers without a summary that belong to a site, or whose site is unknown. */

@@ -4,6 +4,8 @@ import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.service.Site;
+import dev.sluice.director.announce.RouteFollowingWatch;
+import dev.sluice.director.cluster.LocalHealthReporter;
 import dev.sluice.director.cluster.PeerTracker;
 import dev.sluice.director.election.VrrpController;
 import dev.sluice.director.readiness.OperatorDrains;
@@ -30,6 +32,8 @@ public record LocalDrainStatus(
     OperatorDrains drains,
     SiteHealth site,
     SiteDrainMonitor clients,
+    RouteFollowingWatch routes,
+    LocalHealthReporter health,
     PeerTracker peers) {
   /**
    * Returns the current drain status for the peers.
@@ -44,7 +48,9 @@ public record LocalDrainStatus(
         site.isInSiteNetwork(),
         clients.report(),
         site.state(),
-        leaving);
+        leaving,
+        routes.report(),
+        health.deadTunnels());
   }
 
   /**

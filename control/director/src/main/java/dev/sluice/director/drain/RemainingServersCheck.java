@@ -48,8 +48,10 @@ public record RemainingServersCheck(@Nullable String refusal, @Nullable String w
       List<ServiceChange> changes,
       ServicePlan plan,
       Function<VirtualServer.Key, @Nullable ServicePool> pools,
-      Function<VirtualServer.Key, Set<RealKey>> paused) {
+      Function<VirtualServer.Key, Set<RealKey>> paused,
+      SiteQuorums sites) {
     Map<VirtualServer.Key, Set<RealKey>> leaving = new LinkedHashMap<>();
+    Map<VirtualServer.Key, Set<RealKey>> removed = new HashMap<>();
     Map<VirtualServer.Key, Integer> keep = new HashMap<>();
     var warnings = new ArrayList<String>();
     for (ServiceChange change : changes) {
@@ -67,11 +69,15 @@ public record RemainingServersCheck(@Nullable String refusal, @Nullable String w
         for (DrainedServerUsage.ServerId id :
             ServerSelection.of(plan.pools(), change.service(), change.real())) {
           leaving.computeIfAbsent(id.service(), _ -> new HashSet<>()).add(id.server());
+          if (change.operation() == ServiceChange.Operation.REMOVE) {
+            removed.computeIfAbsent(id.service(), _ -> new HashSet<>()).add(id.server());
+          }
           keep.merge(id.service(), Objects.requireNonNullElse(change.keep(), 0), Math::max);
         }
       }
     }
     var names = new ServiceNameLookup(plan);
+    var siteWarnings = sites.warnings(plan, pools, leaving, removed);
     for (var entry : leaving.entrySet()) {
       ServicePool pool = pools.apply(entry.getKey());
       if (pool == null) {
@@ -102,7 +108,10 @@ public record RemainingServersCheck(@Nullable String refusal, @Nullable String w
             null);
       }
       if (after.size() < before.size()) {
-        warning(names.label(pool.key()), status, after, unusable).ifPresent(warnings::add);
+        warning(names.label(pool.key()), status, after, unusable)
+            .ifPresentOrElse(
+                warnings::add,
+                () -> warnings.addAll(siteWarnings.getOrDefault(pool.key(), List.of())));
       }
     }
     int omitted = warnings.size() - MAX_WARNINGS;

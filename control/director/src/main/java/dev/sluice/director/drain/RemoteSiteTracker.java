@@ -1,20 +1,27 @@
 package dev.sluice.director.drain;
 
+import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.config.model.service.PoolPolicy.Share;
+import dev.sluice.config.model.service.Site;
+import dev.sluice.config.model.service.SiteLayout;
 import dev.sluice.director.readiness.OperatorDrains;
+import dev.sluice.director.readiness.ReadinessEvaluator;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncSnapshot;
 import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 
 /**
  * Tracks the other sites (data centers) and their servers' networks, as the peer directors report
- * them.
+ * them. The file's {@code cluster} block describes the sites that have not reported.
  *
  * <p>A site with too few healthy servers may use servers of other sites, but should stop using
  * those of a site that an operator has drained. {@code Director} passes {@link #drainedNetworks} to
@@ -26,6 +33,8 @@ public final class RemoteSiteTracker {
           new Net(InetAddress.ofLiteral("0.0.0.0"), 0), new Net(InetAddress.ofLiteral("::"), 0));
 
   private final OperatorDrains drains;
+  private final ReadinessEvaluator readiness;
+  private final Supplier<Configuration> configuration;
 
   /**
    * The networks of each site. They are kept while the site's directors are unreachable, because a
@@ -33,10 +42,14 @@ public final class RemoteSiteTracker {
    */
   private final Map<String, List<Net>> networksBySite = new TreeMap<>();
 
+  private final Map<String, Share> quorumBySite = new HashMap<>();
   private final Map<InetAddress, String> siteByPeer = new HashMap<>();
 
-  public RemoteSiteTracker(OperatorDrains drains) {
+  public RemoteSiteTracker(
+      OperatorDrains drains, ReadinessEvaluator readiness, Supplier<Configuration> configuration) {
     this.drains = drains;
+    this.readiness = readiness;
+    this.configuration = configuration;
   }
 
   /** Records the site and the networks that each peer reports. */
@@ -50,15 +63,44 @@ public final class RemoteSiteTracker {
         siteByPeer.put(peer.address(), summary.site());
         if (summary.drainStatus() != null) {
           networksBySite.put(summary.site(), summary.drainStatus().networks());
+          Optional.ofNullable(summary.drainStatus().site())
+              .ifPresent(state -> quorumBySite.put(summary.site(), state.quorum()));
         }
       }
     }
     networksBySite.keySet().retainAll(siteByPeer.values());
+    quorumBySite.keySet().retainAll(siteByPeer.values());
   }
 
-  /** Returns the names of the peers' sites and of all drained sites, except this director's own. */
+  /**
+   * Returns the servers and the quorum of each site that is not drained, including this one. There
+   * is none without another site, because no clients can move then.
+   */
+  public SiteQuorums undrainedSites() {
+    Map<String, Site.Tiers> all = new TreeMap<>();
+    Site local = drains.site();
+    if (local != null && !remoteSiteNames().isEmpty()) {
+      quorumBySite.forEach(
+          (name, quorum) -> all.put(name, new Site.Tiers(networksOf(name), quorum, quorum)));
+      all.put(local.name(), local.tiers());
+      all.keySet().removeIf(drains.siteCommands()::isDrained);
+    }
+    return new SiteQuorums(all, readiness.needsAllQuorums());
+  }
+
+  private Map<String, List<Net>> networksInFile() {
+    SiteLayout layout = configuration.get().siteLayout();
+    return layout == null ? Map.of() : layout.others();
+  }
+
+  private List<Net> networksOf(String site) {
+    return networksBySite.getOrDefault(site, networksInFile().getOrDefault(site, List.of()));
+  }
+
+  /** Returns the names of all sites that are known, except this director's own. */
   private Set<String> remoteSiteNames() {
     Set<String> names = new TreeSet<>(siteByPeer.values());
+    names.addAll(networksInFile().keySet());
     drains.siteCommands().bySite().keySet().stream()
         .filter(drains.siteCommands()::isDrained)
         .forEach(names::add);
@@ -83,7 +125,7 @@ public final class RemoteSiteTracker {
         ? ALL_NETWORKS
         : remoteSiteNames().stream()
             .filter(drains.siteCommands()::isDrained)
-            .flatMap(name -> networksBySite.getOrDefault(name, List.of()).stream())
+            .flatMap(name -> networksOf(name).stream())
             .toList();
   }
 }

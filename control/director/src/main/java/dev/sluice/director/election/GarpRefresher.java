@@ -84,6 +84,9 @@ public final class GarpRefresher {
   private boolean ticked;
   private Set<VirtualServer.Key> unserved = Set.of();
 
+  /** The services that have served no client since they last left all of them unserved. */
+  private final Set<VirtualServer.Key> doubted = new HashSet<>();
+
   /** The next repetition of a GARP, and the interval that follows it. */
   private record Repeat(long dueNanos, long intervalNanos) {}
 
@@ -120,7 +123,14 @@ public final class GarpRefresher {
 
   public void on(DirectorInput.Clients clients) {
     boolean applies = !peers.electionPeers().isEmpty() && configuration.get().cluster() != null;
-    unserved = applies ? clients.unserved() : Set.of();
+    // A master that has just lost the clients' network also leaves its last clients unserved, once.
+    unserved = new HashSet<>(applies ? clients.unserved() : Set.of());
+    unserved.retainAll(doubted);
+    doubted.removeAll(clients.served());
+    doubted.addAll(clients.unserved());
+    if (doubted.size() > services.activeTable().services().size()) {
+      doubted.retainAll(clients.unserved()); // reloads have removed some
+    }
     ticked |= !unserved.isEmpty();
   }
 

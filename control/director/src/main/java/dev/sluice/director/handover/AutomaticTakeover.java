@@ -63,10 +63,17 @@ record AutomaticTakeover(
       }
     }
     for (InetAddress address : context.announcements().pendingAddresses()) {
+      List<Peer> announcers =
+          context
+              .peersMatching(
+                  summary -> summary.health() != null && summary.announced().contains(address))
+              .stream()
+              .flatMap(peer -> context.findPeer(peer).stream())
+              .toList();
       context
-          .peersMatching(
-              summary -> summary.health() != null && summary.announced().contains(address))
-          .forEach(peer -> claims.add(ofAnnouncement(peer, address)));
+          .peers()
+          .nearest(announcers)
+          .forEach(peer -> claims.add(ofAnnouncement(peer.address(), address)));
     }
     return claims;
   }

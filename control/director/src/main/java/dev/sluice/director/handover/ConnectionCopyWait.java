@@ -5,7 +5,6 @@ import dev.sluice.api.maintenance.MoveResult;
 import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.director.cluster.DualMasterTracker;
 import dev.sluice.director.cluster.PeerTracker;
-import dev.sluice.director.handover.HandoverPlan.PreparePeers;
 import dev.sluice.director.handover.HandoverStage.Copying;
 import dev.sluice.director.port.ClockReading;
 import dev.sluice.director.port.HandoverCommand;
@@ -35,9 +34,7 @@ final class ConnectionCopyWait {
             && !plan.drainsDirectorIn(context.drains().siteName());
     boolean waits = ipvs && context.peers().carriesConnections() && !ofOtherSite;
     List<InetAddress> peers =
-        waits && hasMovedClients(outcome) && plan.preparation() instanceof PreparePeers prepared
-            ? prepared.peers()
-            : List.of();
+        waits && hasMovedClients(outcome) ? context.essentialPeers(plan) : List.of();
     long resetHoldNanos =
         Math.max(context.peers().syncWait().toNanos(), DualMasterTracker.CONVERGENCE_NANOS);
     return new Copying(outcome, peers, plan.isReturn(), now + MARGIN_NANOS, now + resetHoldNanos);

@@ -9,6 +9,7 @@ import dev.sluice.api.maintenance.SwitchoverAnswer;
 import dev.sluice.director.announce.AnnounceReporter;
 import dev.sluice.director.handover.HandoverPlan.Direction;
 import dev.sluice.director.handover.HandoverPlan.PreparePeers;
+import dev.sluice.director.handover.SiteTopology.Director;
 import dev.sluice.director.handover.SuccessorShortcoming.Kind;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Advice;
@@ -52,6 +53,9 @@ final class DirectorDrainRules {
   private final Set<InetAddress> successors = new LinkedHashSet<>();
   private final List<VipMoveBlockers> blockers = new ArrayList<>();
 
+  /** The directors of other sites that lack connections, although they announce an address. */
+  private final Set<String> laggingElsewhere = new LinkedHashSet<>();
+
   /** Whether a reason for refusing may go away with the peers' next reports. */
   private boolean refusalMayClear;
 
@@ -71,10 +75,18 @@ final class DirectorDrainRules {
   }
 
   HandoverDecision evaluate() {
-    return command.back() ? evaluateUndrain() : evaluateDrain();
+    return command.back() ? evaluateUndrain() : evaluateDrain(/* isOptional= */ !command.force());
   }
 
-  private HandoverDecision evaluateDrain() {
+  /**
+   * Evaluates the drain before a stop. The clients move anyway then, so a dead tunnel is no reason
+   * to deny the other connections their handover.
+   */
+  HandoverDecision evaluateStop() {
+    return evaluateDrain(/* isOptional= */ false);
+  }
+
+  private HandoverDecision evaluateDrain(boolean isOptional) {
     if (routes == null && groups.isEmpty()) {
       return DrainDecisionFactory.refuse(
           "this director has no vrrp_instance: there is nothing to hand over");
@@ -95,8 +107,16 @@ final class DirectorDrainRules {
     if (!blockedGroups.isEmpty() && !command.force()) {
       return DrainDecisionFactory.refuseGroups(blockedGroups).deferIf(refusalMayClear);
     }
+    List<Director> all = SiteTopology.directorsOf(context);
+    var tunnels =
+        DeadTunnelCheck.ofDrain(
+            all.subList(0, 1), all.subList(1, all.size()), context.localHealth()::connectionsTo);
+    if (isOptional && tunnels.isProven()) {
+      return DrainDecisionFactory.refuse(tunnels.warning() + HandoverMessages.FORCE_HINT);
+    }
     String impact =
-        HandoverMessages.join(describeImpact(), FullNatWarning.describe(masterGroups, context));
+        HandoverMessages.join(
+            describeImpact(), tunnels.warning(), FullNatWarning.describe(masterGroups, context));
     HandoverDecision decision =
         command.dryRun()
             ? DrainDecisionFactory.dryRun(moves, impact, addresses)
@@ -170,8 +190,15 @@ final class DirectorDrainRules {
    */
   private Announced evaluateAddress(AnnouncementStatus address, AnnounceReporter allRoutes) {
     RouteClass currentClass = address.announced();
-    List<Peer> announcers = allRoutes.announcingPeers(address.address());
-    announcers.forEach(peer -> successors.add(peer.address()));
+    List<Peer> everywhere = allRoutes.announcingPeers(address.address());
+    List<Peer> announcers = context.peers().nearest(everywhere);
+    for (Peer peer : everywhere) {
+      if (announcers.contains(peer) || peer.outbound().isKeepingUp()) {
+        successors.add(peer.address());
+      } else {
+        laggingElsewhere.add(peer.label());
+      }
+    }
     String reason = currentClass == null ? null : whyNoSuccessor(announcers);
     Advice refusal = null;
     if (reason != null) {
@@ -244,7 +271,12 @@ final class DirectorDrainRules {
     boolean fullNat = connections.openConnections() > 0 && context.announcesFullNatService();
     return HandoverMessages.join(
         HandoverMessages.join(impact, fullNat ? FULL_NAT_WARNING : null),
-        routes.aggregationWarning());
+        routes.aggregationWarning(),
+        laggingElsewhere.isEmpty()
+            ? null
+            : "warning: connections may break if routers move them to another site, which is not in sync: "
+                + HandoverMessages.abbreviate(List.copyOf(laggingElsewhere), ", "),
+        context.lostClientsWarning(null));
   }
 
   private HandoverDecision evaluateUndrain() {
@@ -265,9 +297,11 @@ final class DirectorDrainRules {
                 .allMatch(a -> drainedRoutes.announcingPeers(a.address()).isEmpty())
             && standbyGroups.stream().allMatch(group -> group.first().master() == null);
     standbyGroups.forEach(group -> blockers.add(reports.blockersOfReturn(group)));
+    boolean withinSite = true;
     if (drainedRoutes != null) {
       for (InetAddress address : context.announcedAddresses()) {
-        for (Peer peer : drainedRoutes.announcingPeers(address)) {
+        for (Peer peer : context.peers().nearest(drainedRoutes.announcingPeers(address))) {
+          withinSite &= context.peers().electionPeers().contains(peer);
           blockers.add(
               VipMovePolicy.UNDRAIN.blockers(
                   reports.compare(
@@ -280,9 +314,19 @@ final class DirectorDrainRules {
         standbyGroups.stream().map(group -> group.bareResponse(MoveResult.POSSIBLE)).toList();
     List<Announced> addresses =
         drainedRoutes == null ? List.of() : drainedRoutes.currentMoveResults();
+    List<Director> all = SiteTopology.directorsOf(context);
+    String warnings =
+        HandoverMessages.join(
+            allBlockers.warnings(),
+            drainedRoutes == null
+                ? null
+                : DeadTunnelCheck.warningOfReturn(
+                    all.subList(1, all.size()),
+                    all.subList(0, 1),
+                    context.localHealth()::connectionsTo));
     HandoverDecision accepted =
         command.dryRun()
-            ? DrainDecisionFactory.dryRun(moves, allBlockers.warnings(), addresses)
+            ? DrainDecisionFactory.dryRun(moves, warnings, addresses)
             : new HandoverDecision.Proceed(
                 new HandoverPlan(
                     Direction.RETURN,
@@ -292,9 +336,9 @@ final class DirectorDrainRules {
                     drainedRoutes == null
                         ? new HandoverPlan.NoDrain()
                         : new HandoverPlan.DirectorDrain(),
-                    allBlockers.warnings(),
+                    warnings,
                     List.of()));
-    String syncRefusal = alone ? null : context.syncRefusalOfReturn();
+    String syncRefusal = alone ? null : context.syncRefusalOfReturn(withinSite);
     return allBlockers.decide(syncRefusal, command.force(), DrainDecisionFactory::refuse, accepted);
   }
 }

@@ -3,12 +3,16 @@ package dev.sluice.director.handover;
 import dev.sluice.api.rollout.KnownRevisions.OfDirector;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.handover.SuccessorShortcoming.Kind;
+import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.sync.DirectorHealthReport.Server;
 import dev.sluice.sync.DirectorHealthReport.Service;
 import dev.sluice.sync.DirectorSummary.Router;
 import java.net.InetAddress;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -112,5 +116,32 @@ record DirectorServingState(
     return services != null
         && !(services.values().stream().allMatch(Service::forwarded)
             && services.values().stream().anyMatch(Service::quorum));
+  }
+
+  /** Returns this state without its revision, and without the services that the other one lacks. */
+  DirectorServingState inCommonWith(DirectorServingState other) {
+    Map<VirtualServer.Key, Service> common = services;
+    if (services != null && other.services != null) {
+      common = new LinkedHashMap<>();
+      for (Service service : services.values()) {
+        Service counterpart = other.services.get(service.key());
+        if (counterpart != null) {
+          common.put(service.key(), withCommonServers(service, counterpart));
+        }
+      }
+    }
+    return new DirectorServingState(
+        location, name, site, common, reportPending, syncShortfall, election, null);
+  }
+
+  /** An unchecked server stays, because it must pass its checks before it attracts clients. */
+  private static Service withCommonServers(Service service, Service other) {
+    Set<RealKey> keys = other.servers().stream().map(Server::key).collect(Collectors.toSet());
+    return new Service(
+        service.key(),
+        service.forwarded(),
+        service.quorum(),
+        service.servers().stream().filter(s -> s.presumed() || keys.contains(s.key())).toList(),
+        service.unrouted());
   }
 }

@@ -21,7 +21,6 @@ import dev.sluice.director.port.EffectOutbox;
 import dev.sluice.director.port.HandoverCommand;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.HandoverNotice;
-import dev.sluice.sync.SyncSnapshot.Peer;
 import java.net.InetAddress;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -324,9 +323,11 @@ public final class Handover {
   private @Nullable HandoverStage awaitPreparation(Preparing preparing, ClockReading now) {
     HandoverPlan plan = preparing.plan();
     if (plan.preparation() instanceof PreparePeers(List<InetAddress> peers, boolean required)) {
-      List<InetAddress> unprepared = new ArrayList<>(peers);
+      boolean inTime = now.nanos() < preparing.deadline();
+      boolean awaitsAll = inTime && stop.awaitsAllSites(now);
+      var unprepared = new ArrayList<>(awaitsAll ? peers : context.essentialPeers(plan));
       unprepared.removeAll(context.peersMatching(DirectorSummary::assistingHandover));
-      if (!unprepared.isEmpty() && now.nanos() < preparing.deadline()) {
+      if (!unprepared.isEmpty() && inTime) {
         return preparing;
       }
       if (!unprepared.isEmpty() && required && command != null) {
@@ -341,7 +342,7 @@ public final class Handover {
     HandoverPlan plan = flushing.plan();
     boolean flushed =
         tables.areWithheldConnectionsSynced(
-            plan.isReturn() ? Peer::inbound : Peer::outbound, flushing.since());
+            plan::linkOf, flushing.since(), stop.awaitsAllSites(now));
     // The move addresses instances by name, and a reload that VRRP has not acknowledged yet may
     // have changed the names.
     boolean ready =
@@ -465,9 +466,8 @@ public final class Handover {
           HandoverResults.stillServing(plan, emptying.moves(), routes, EMPTYING_TIMEOUT_SECONDS));
     }
     // The kernel's IPVS, which is the data plane behind the firewall, updates its counters only
-    // every two seconds.
-    int intervalSeconds = loader.behindFirewall() ? 3 : 1;
-    return emptying.withNextSample(packets, intervalSeconds, now);
+    // every two seconds, so its samples are three seconds apart instead of one.
+    return emptying.withNextSample(packets, loader.behindFirewall() ? 3 : 1, now);
   }
 
   /** Completes the handover, and returns null as the next stage. */

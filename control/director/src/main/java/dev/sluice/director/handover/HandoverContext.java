@@ -7,6 +7,7 @@ import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.announce.AnnounceReporter;
 import dev.sluice.director.announce.AnnouncementController;
+import dev.sluice.director.announce.RouteFollowingWatch;
 import dev.sluice.director.catalog.ServiceReconciler;
 import dev.sluice.director.catalog.ServiceSourceMerger;
 import dev.sluice.director.cluster.ConfigRevisionTracker;
@@ -21,6 +22,7 @@ import dev.sluice.director.readiness.ReadinessEvaluator;
 import dev.sluice.director.readiness.VipServiceFinder;
 import dev.sluice.director.site.SiteHealth;
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.DrainStatus.NewClients;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import dev.sluice.vrrp.VrrpStatus.Instance;
@@ -49,6 +51,7 @@ import org.jspecify.annotations.Nullable;
  * @param peers the other directors, as connection sync sees them
  * @param revisions the configuration revision of each director
  * @param announcements the addresses that are announced as routes
+ * @param routeWatch whether routers follow those routes
  * @param siteHealth the health of this director's site
  * @param drains whether this director or a site is drained
  * @param readiness which addresses this director cannot serve
@@ -63,6 +66,7 @@ public record HandoverContext(
     PeerTracker peers,
     ConfigRevisionTracker revisions,
     AnnouncementController announcements,
+    RouteFollowingWatch routeWatch,
     SiteHealth siteHealth,
     OperatorDrains drains,
     ReadinessEvaluator readiness,
@@ -160,6 +164,27 @@ public record HandoverContext(
   }
 
   /**
+   * Returns a warning about the directors that should take a drain's clients, but have lost their
+   * own. Returns null if there are none.
+   *
+   * @param site the site that is drained, or null for the drain of this director
+   */
+  @Nullable String lostClientsWarning(@Nullable String site) {
+    List<String> names = new ArrayList<>();
+    if (site != null && !site.equals(drains.siteName()) && routeWatch.hasLostClients()) {
+      names.add(DirectorServingState.LOCAL_NAME);
+    }
+    peers.all().stream()
+        .filter(peer -> site == null || !site.equals(peer.site()))
+        .filter(peer -> RouteFollowingWatch.newClientsOf(peer) == NewClients.LOST)
+        .forEach(peer -> names.add(peer.label()));
+    return names.isEmpty()
+        ? null
+        : "warning: routers may send no clients to %s, whose own clients have stopped coming"
+            .formatted(HandoverMessages.abbreviate(names, ", "));
+  }
+
+  /**
    * Returns whether a local master has advertised priority 0 and waits for a backup to take over.
    */
   boolean isResigning() {
@@ -178,12 +203,14 @@ public record HandoverContext(
   /**
    * Returns a refusal if this director must not take addresses back because it lacks some of the
    * peers' connections, and null otherwise.
+   *
+   * @param withinSite whether the clients come from directors of this site
    */
-  @Nullable String syncRefusalOfReturn() {
+  @Nullable String syncRefusalOfReturn(boolean withinSite) {
     if (!peers.decidesMoves()) {
       return null;
     }
-    List<Peer> all = peers.all();
+    List<Peer> all = withinSite ? peers.nearest(peers.all()) : peers.all();
     if (all.stream().noneMatch(peer -> peer.inbound().stage() == Stage.IN_STEP)
         || all.stream().anyMatch(peer -> peer.inbound().stage() == Stage.SNAPSHOT)
         || all.stream().anyMatch(peer -> peer.inbound().describeShortfall() != null)) {
@@ -227,6 +254,24 @@ public record HandoverContext(
   /** Returns the {@link #preparationForReturn}, or no preparation if the command skips it. */
   HandoverPlan.Preparation preparationForReturnUnless(boolean skip) {
     return skip ? new HandoverPlan.NoPreparation() : preparationForReturn();
+  }
+
+  /**
+   * Returns the peers without which a plan fails or is incomplete. Directors of other sites prepare
+   * too, but only for the case that routers send them clients.
+   */
+  List<InetAddress> essentialPeers(HandoverPlan plan) {
+    if (!(plan.preparation() instanceof PreparePeers(List<InetAddress> prepared, boolean _))) {
+      return List.of();
+    }
+    List<Peer> known = prepared.stream().flatMap(address -> findPeer(address).stream()).toList();
+    List<InetAddress> essential = new ArrayList<>(prepared);
+    if (!(plan.drain() instanceof HandoverPlan.SiteDrain)) {
+      known.stream()
+          .filter(Predicate.not(peers.nearest(known)::contains))
+          .forEach(peer -> essential.remove(peer.address()));
+    }
+    return essential;
   }
 
   /** Returns the peers from which this director has a summary of their state. */

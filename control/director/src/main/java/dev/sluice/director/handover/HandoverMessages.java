@@ -1,7 +1,9 @@
 package dev.sluice.director.handover;
 
 import dev.sluice.linux.Wording;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,9 +18,10 @@ final class HandoverMessages {
 
   private HandoverMessages() {}
 
-  /** Joins two optional sentences with a semicolon. Returns null if both are null. */
-  static @Nullable String join(@Nullable String first, @Nullable String second) {
-    return first == null ? second : second == null ? first : first + "; " + second;
+  /** Joins optional sentences with semicolons. Returns null if all are null. */
+  static @Nullable String join(@Nullable String... sentences) {
+    List<String> present = Arrays.stream(sentences).filter(Objects::nonNull).toList();
+    return present.isEmpty() ? null : String.join("; ", present);
   }
 
   /** Lists the first few items and counts the others, as in "a, b, c and 2 more". */

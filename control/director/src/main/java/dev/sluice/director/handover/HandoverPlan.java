@@ -2,6 +2,7 @@ package dev.sluice.director.handover;
 
 import dev.sluice.api.maintenance.DirectorAnswer.Announced;
 import dev.sluice.director.port.DirectorEffect.MoveInstances.Move;
+import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpStatus.Instance;
 import java.net.InetAddress;
 import java.util.List;
@@ -166,5 +167,10 @@ record HandoverPlan(
 
   boolean isReturn() {
     return direction == Direction.RETURN;
+  }
+
+  /** Returns the sync link that carries the connections to where the clients go. */
+  SyncSnapshot.Direction linkOf(SyncSnapshot.Peer peer) {
+    return isReturn() ? peer.inbound() : peer.outbound();
   }
 }

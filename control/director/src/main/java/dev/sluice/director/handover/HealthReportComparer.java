@@ -101,6 +101,18 @@ final class HealthReportComparer {
         capability(from, to, addresses), capability(to, from, addresses), names);
   }
 
+  /**
+   * Compares a peer and this director for a move of announced addresses to here, but ignores what
+   * their different files explain.
+   */
+  DirectorComparison compareCommonServices(Peer peer, Set<InetAddress> addresses) {
+    DirectorServingState from =
+        capability(ComparedDirector.of(peer), ComparedDirector.LOCAL, addresses);
+    DirectorServingState to =
+        capability(ComparedDirector.LOCAL, ComparedDirector.of(peer), addresses);
+    return DirectorComparison.of(from.inCommonWith(to), to.inCommonWith(from), names);
+  }
+
   /** Compares this director and a peer, in either direction, for a move of a VRRP group. */
   DirectorComparison compare(ComparedDirector from, ComparedDirector to, VrrpFailoverGroup group) {
     Set<InetAddress> addresses = new HashSet<>(group.addresses());

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps this director from taking clients away from a peer that serves them better. For example, a
  * restarted director with the higher VRRP priority stays BACKUP while it cannot reach servers that
- * the master uses. The manual and the output call this check the <em>fitness test</em>.
+ * the master uses. The manual calls this the <em>readiness check</em>.
  *
  * <p>Two kinds of takeover happen without a command: a VRRP backup preempts the master, and a
  * director starts to announce a route to an address. Each pending takeover is an {@link
@@ -293,8 +293,12 @@ public final class PreemptionGuard {
     var reports = new HealthReportComparer(context, this::lastReport);
     Map<AutomaticTakeover, Evaluation> next = new LinkedHashMap<>();
     for (AutomaticTakeover claim : claims) {
+      Peer peer = context.findPeer(claim.peer()).orElseThrow();
+      // Otherwise a reboot would take the clients from a director that an operator has left out.
       VipMoveBlockers blockers =
-          claim.blockers(reports, context.findPeer(claim.peer()).orElseThrow());
+          claim.group() == null && context.revisions().wasSkippedFor(peer)
+              ? claim.rule().blockers(reports.compareCommonServices(peer, claim.addresses()))
+              : claim.blockers(reports, peer);
       Evaluation last = evaluations.get(claim);
       boolean sameKinds = last != null && last.blockers.kinds().equals(blockers.kinds());
       next.put(

@@ -46,6 +46,8 @@ public final class ShutdownHandoverRules {
   /** The part of {@link #HANDOVER_TIMEOUT} for waiting on the peers and the routers. */
   public static final Duration PREPARATION_TIMEOUT = Duration.ofSeconds(2);
 
+  private static final long OTHER_SITES_NANOS = PREPARATION_TIMEOUT.toNanos() / 2;
+
   /**
    * The part of {@link #HANDOVER_TIMEOUT} that is reserved for the last connections, which sync
    * finds only by scanning the table.
@@ -79,6 +81,7 @@ public final class ShutdownHandoverRules {
   private boolean hasFinalSync;
 
   private boolean handoverAccepted;
+  private boolean otherSitesTimedOut;
   private boolean mayStop;
 
   /** The part of {@link #HANDOVER_TIMEOUT} that is left after the preparation. */
@@ -144,12 +147,21 @@ public final class ShutdownHandoverRules {
   }
 
   /**
+   * Returns whether a move within the site may still wait for other sites. A stop has so little
+   * time that a site that has just failed would use it all.
+   */
+  boolean awaitsAllSites(ClockReading now) {
+    return !isPreparing() || now.nanos() < requestedAt + OTHER_SITES_NANOS;
+  }
+
+  /**
    * Returns whether the preparation must be cut short, because its time is up or no successor is
    * left.
    */
   public boolean shouldAbortPreparation(ClockReading now) {
     return isPreparing()
-        && (now.nanos() >= nextDeadline() || (handoverAccepted && hasClients() && !hasSuccessor()));
+        && (now.nanos() >= requestedAt + PREPARATION_TIMEOUT.toNanos()
+            || (handoverAccepted && hasClients() && !hasSuccessor()));
   }
 
   /**
@@ -182,7 +194,7 @@ public final class ShutdownHandoverRules {
    */
   HandoverDecision evaluate(HealthReportComparer reports) {
     HandoverDecision decision =
-        new DirectorDrainRules(context, reports, PLAIN_DRAIN, context.groups()).evaluate();
+        new DirectorDrainRules(context, reports, PLAIN_DRAIN, context.groups()).evaluateStop();
     // An operator's drain also waits for a blocker to clear. A stop waits only for missing reports.
     if (decision instanceof HandoverDecision.Wait(HandoverDecision.Finish refusal)
         && context.peers().all().stream().noneMatch(reports::isPending)) {
@@ -221,6 +233,7 @@ public final class ShutdownHandoverRules {
    */
   public void reconcile(boolean movesComplete, ClockReading now) {
     boolean couldStop = mayStop;
+    otherSitesTimedOut = !awaitsAllSites(now);
     mayStop =
         phase == Phase.LEAVING
             && (movesComplete || now.nanos() >= requestedAt + PROVIDER_TIMEOUT.toNanos());
@@ -289,7 +302,7 @@ public final class ShutdownHandoverRules {
    */
   public long nextDeadline() {
     if (isPreparing()) {
-      return requestedAt + PREPARATION_TIMEOUT.toNanos();
+      return requestedAt + (otherSitesTimedOut ? PREPARATION_TIMEOUT.toNanos() : OTHER_SITES_NANOS);
     }
     return finalSyncDone ? ClockReading.NEVER : finalSyncDeadline;
   }

@@ -79,6 +79,14 @@ record SiteDrainRules(
           blocked.stream().map(address -> withLikelyCause(address, topology)).toList();
       return new HandoverDecision.Wait(DrainDecisionFactory.refuseAddresses(explained));
     }
+    var tunnels =
+        DeadTunnelCheck.ofDrain(
+            topology.siteDirectors(),
+            topology.otherDirectors(),
+            context.localHealth()::connectionsTo);
+    if (mayRefuse && tunnels.isProven()) {
+      return DrainDecisionFactory.refuse(tunnels.warning() + HandoverMessages.FORCE_HINT);
+    }
     boolean byDns = addresses.isEmpty() && context.announcedAddresses().isEmpty();
     VipMoveBlockers blockers =
         byDns
@@ -91,8 +99,9 @@ record SiteDrainRules(
     String impact =
         blockers.appendWarningsTo(
             HandoverMessages.join(
-                HandoverMessages.join(
-                    syncWarning(topology), byDns ? unhealthyVipWarning(topology) : null),
+                syncWarning(topology),
+                tunnels.warning(),
+                byDns ? unhealthyVipWarning(topology) : context.lostClientsWarning(site),
                 context.announcesFullNatService() ? FULL_NAT_WARNING : null));
     HandoverDecision accepted =
         command.dryRun()
@@ -226,6 +235,10 @@ record SiteDrainRules(
                 ? null
                 : warnings.appendWarningsTo(
                     HandoverMessages.join(syncWarning(topology), fullNatReturnWarning())),
+            DeadTunnelCheck.warningOfReturn(
+                topology.otherDirectors(),
+                topology.siteDirectors(),
+                context.localHealth()::connectionsTo),
             unreachablePeersWarning());
     HandoverDecision accepted =
         command.dryRun()
@@ -237,7 +250,7 @@ record SiteDrainRules(
                 List.of());
     return blockersOfAllPairs(topology, this::blockersOfUndrain)
         .decide(
-            context.syncRefusalOfReturn(),
+            context.syncRefusalOfReturn(/* withinSite= */ false),
             unconditional,
             DrainDecisionFactory::refuse,
             accepted.deferIf(warnings.has(Kind.NO_REPORT)));
@@ -360,17 +373,6 @@ record SiteDrainRules(
 
   private SiteTopology topology() {
     String localSite = context.drains().siteName();
-    List<Director> directors = new ArrayList<>();
-    directors.add(Director.local(localSite, context.announcements().offeredAddresses()));
-    for (Peer peer : context.peers().all()) {
-      DirectorSummary summary = peer.summary();
-      if (summary != null) {
-        boolean inSync = peer.outbound().isKeepingUp() && peer.inbound().isKeepingUp();
-        directors.add(
-            new Director(
-                Addresses.text(peer.address()), summary.site(), summary.announced(), inSync));
-      }
-    }
     // Collect the addresses that the site may serve through less preferred routes (the class
     // drain). Peers do not report such routes. For another site, that may therefore be any address
     // in the local configuration.
@@ -382,6 +384,7 @@ record SiteDrainRules(
                 .filter(a -> !site.equals(localSite) || a.announced() != null)
                 .map(AnnouncementStatus::address)
                 .collect(Collectors.toSet());
-    return new SiteTopology(site, directors, context.drains().siteCommands(), weakAddresses);
+    return new SiteTopology(
+        site, SiteTopology.directorsOf(context), context.drains().siteCommands(), weakAddresses);
   }
 }

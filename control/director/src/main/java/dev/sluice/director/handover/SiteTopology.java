@@ -2,9 +2,16 @@ package dev.sluice.director.handover;
 
 import dev.sluice.api.maintenance.DirectorAnswer.Announced;
 import dev.sluice.api.status.RouteState;
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
+import dev.sluice.config.model.service.Site;
 import dev.sluice.linux.Addresses;
+import dev.sluice.lvs.symptom.DeadTunnel;
+import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.DrainStatus;
 import dev.sluice.sync.SiteDrainCommands;
+import dev.sluice.sync.SyncSnapshot.Peer;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -41,17 +48,50 @@ record SiteTopology(
    * @param site the director's site, or null if it has none or runs a release without sites
    * @param announced the addresses that it announces with the class {@code up} or {@code backup}
    * @param inSync whether connection sync between it and this director keeps up in both directions
+   * @param networks the networks of its site's servers
+   * @param deadTunnels the tunnels to other sites whose probes fail there
    */
-  record Director(String name, @Nullable String site, Set<InetAddress> announced, boolean inSync) {
-    /** Describes this director, which is always in sync with itself. */
-    static Director local(@Nullable String site, Set<InetAddress> announced) {
-      return new Director(DirectorServingState.LOCAL_NAME, site, announced, true);
-    }
-
+  record Director(
+      String name,
+      @Nullable String site,
+      Set<InetAddress> announced,
+      boolean inSync,
+      List<Net> networks,
+      List<DeadTunnel> deadTunnels) {
     /** Returns the addresses that both directors announce. */
     Set<InetAddress> sharedWith(Director other) {
       return announced.stream().filter(other.announced::contains).collect(Collectors.toSet());
     }
+  }
+
+  /** Returns this director, followed by the peers that report to it. */
+  static List<Director> directorsOf(HandoverContext context) {
+    List<Director> directors = new ArrayList<>();
+    Site own = context.drains().site();
+    directors.add(
+        new Director(
+            DirectorServingState.LOCAL_NAME,
+            context.drains().siteName(),
+            context.announcements().offeredAddresses(),
+            /* inSync= */ true,
+            own == null ? List.of() : own.tiers().networks(),
+            context.localHealth().deadTunnels()));
+    for (Peer peer : context.peers().all()) {
+      DirectorSummary summary = peer.summary();
+      if (summary != null) {
+        boolean inSync = peer.outbound().isKeepingUp() && peer.inbound().isKeepingUp();
+        DrainStatus status = summary.drainStatus();
+        directors.add(
+            new Director(
+                Addresses.text(peer.address()),
+                summary.site(),
+                summary.announced(),
+                inSync,
+                status == null ? List.of() : status.networks(),
+                status == null ? List.of() : status.deadTunnels()));
+      }
+    }
+    return directors;
   }
 
   /**

@@ -129,7 +129,7 @@ record SwitchoverRules(
             group,
             blockers.warnings());
     return blockers.decide(
-        context.syncRefusalOfReturn(),
+        context.syncRefusalOfReturn(/* withinSite= */ true),
         command.force(),
         reason -> refuse(group, reason),
         accept(plan, /* successor= */ null));

@@ -6,6 +6,7 @@ import dev.sluice.config.model.service.AdminState;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.ServerNotification;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.director.plan.ServicePlan;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -51,13 +52,30 @@ public record RuntimeOverrides(
   }
 
   /**
-   * Returns the services that should run, with the overrides applied.
+   * Returns the services that should run. What commands have added follows the rules of the
+   * director's site.
+   */
+  public Map<VirtualServer.Key, VirtualServer> applyInSite(ServicePlan base, Instant now) {
+    return applyTo(
+        base.pools(), base.site() == null ? null : new SitePlacement(base.site(), base), now);
+  }
+
+  /**
+   * Returns the services with the overrides applied, as in every site. That is enough to select and
+   * compare services and servers.
    *
    * @param baseServices the services without overrides; a service that has no override is returned
    *     as the same object
    */
   public Map<VirtualServer.Key, VirtualServer> applyTo(
       Map<VirtualServer.Key, VirtualServer> baseServices, Instant now) {
+    return applyTo(baseServices, null, now);
+  }
+
+  private Map<VirtualServer.Key, VirtualServer> applyTo(
+      Map<VirtualServer.Key, VirtualServer> baseServices,
+      @Nullable SitePlacement site,
+      Instant now) {
     if (all.isEmpty()) {
       return baseServices;
     }
@@ -69,7 +87,7 @@ public record RuntimeOverrides(
       if (o.removed() && o.real() == null) {
         services.remove(key);
       } else if (o.real() == null && addedService != null) {
-        services.put(key, addedService);
+        services.put(key, site == null ? addedService : site.place(addedService));
       }
       if (o.real() != null || o.admin() != null) {
         changes.computeIfAbsent(key, _ -> new ArrayList<>()).add(o);
@@ -77,7 +95,7 @@ public record RuntimeOverrides(
     }
     changes.forEach((key, serviceOverrides) ->
         services.computeIfPresent(
-            key, (_, service) -> applyToService(service, serviceOverrides, now)));
+            key, (_, service) -> applyToService(service, serviceOverrides, site, now)));
     return services;
   }
 
@@ -102,7 +120,10 @@ public record RuntimeOverrides(
   }
 
   private static VirtualServer applyToService(
-      VirtualServer service, List<ServiceOverride> overrides, Instant now) {
+      VirtualServer service,
+      List<ServiceOverride> overrides,
+      @Nullable SitePlacement site,
+      Instant now) {
     var reals = new ArrayList<>(service.realServers());
     AdminState serviceState = null;
     Set<String> serversWithState = new HashSet<>();
@@ -120,7 +141,9 @@ public record RuntimeOverrides(
         if (!o.added()) {
           continue; // the file has dropped the server, and may bring it back
         }
-        reals.add(newServer(service, name).named(o.name()));
+        RealServer server = newServer(service, name).named(o.name());
+        reals.add(
+            site == null ? server : server.with(site.forwardingTo(server.address(), service)));
       }
       if (o.removed()) {
         reals.remove(index);

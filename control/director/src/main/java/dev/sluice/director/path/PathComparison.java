@@ -1,5 +1,6 @@
 package dev.sluice.director.path;
 
+import dev.sluice.check.CheckResult;
 import dev.sluice.check.ProbeReport;
 import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.service.VirtualServer;
@@ -107,12 +108,18 @@ public final class PathComparison {
     }
   }
 
-  public void on(ProbeReport report) {
-    prober.on(report);
+  public void on(CheckResult result, ClockReading now) {
+    if (result.outcome() != null && !result.outcome().passed()) {
+      prober.onFailure(result.id(), now.nanos());
+    }
   }
 
-  public void on(DirectorInput.PathsProbed probed) {
-    prober.on(probed);
+  public void on(ProbeReport report, ClockReading now) {
+    prober.on(report, now.nanos());
+  }
+
+  public void on(DirectorInput.PathsProbed probed, ClockReading now) {
+    prober.on(probed, now.nanos());
   }
 
   /** Notes the table that the data plane is about to get, and holds refusals back before it. */

@@ -38,7 +38,7 @@ final class PathFaultText {
                   .formatted(self, ProblemFixTexts.whyService(trial.probe.subject())));
       case FORWARDING ->
           new Diagnosis(
-              "the servers of %s answer no SYN that %s forwards, but those that %s forwards"
+              "the servers of %s answer no SYN that %s forwards, but do answer those that %s forwards"
                   .formatted(service, self, peer),
               "check that %s reaches the servers, and that its switch port allows other source addresses than its own"
                   .formatted(self));

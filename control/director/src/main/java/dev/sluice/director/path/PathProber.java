@@ -6,6 +6,7 @@ import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.catalog.ServerCheckSample;
 import dev.sluice.director.catalog.ServiceCatalog;
+import dev.sluice.director.election.QuorumTracker;
 import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorEffect.ProbePaths;
 import dev.sluice.director.port.DirectorInput;
@@ -15,14 +16,17 @@ import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.lvs.symptom.PathProbe;
 import dev.sluice.lvs.symptom.PathProbe.Kind;
+import dev.sluice.lvs.symptom.PathProbe.Outcome;
 import dev.sluice.lvs.symptom.PathProbe.Result;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -31,20 +35,33 @@ import org.jspecify.annotations.Nullable;
  * extra attempts meanwhile. A run ends with the daemon's result.
  */
 final class PathProber {
+  /**
+   * An overloaded server answers by chance, and one attempt that hangs fails several rounds. So a
+   * peer vouches only for a server that has not failed there for this long.
+   */
+  private static final long STEADY_NANOS = QuorumTracker.RECOVERY_HOLD_NANOS;
+
   private final ServiceCatalog catalog;
   private final PathScope scope;
   private final EffectOutbox out;
   private final Map<Long, Run> running = new HashMap<>();
   private long lastId;
 
+  /** When each server's checks last failed, oldest first, for {@link #STEADY_NANOS}. */
+  private final SequencedMap<Server, Long> failures = new LinkedHashMap<>();
+
+  private record Server(VirtualServer.Key pool, InetAddress address) {}
+
   /** One run of some probes. */
   static final class Run {
     final long id;
+    private final boolean asks;
     private final Map<PathProbe, ServerCheckSample> checks = new HashMap<>();
     private @Nullable List<Result> results;
 
-    private Run(long id) {
+    private Run(long id, boolean asks) {
       this.id = id;
+      this.asks = asks;
     }
 
     /** Returns a result for each probe, or null while they run. */
@@ -71,7 +88,7 @@ final class PathProber {
   }
 
   private Run start(long id, boolean asks, List<Result> probes) {
-    var run = new Run(id);
+    var run = new Run(id, asks);
     Set<CheckId> checks = new LinkedHashSet<>();
     List<ProbePaths.Task> tasks = new ArrayList<>();
     for (Result one : probes) {
@@ -138,19 +155,43 @@ final class PathProber {
     return chosen;
   }
 
-  void on(ProbeReport report) {
+  void on(ProbeReport report, long now) {
+    if (report.kind() != ProbeReport.Kind.PASSED) {
+      onFailure(report.id(), now);
+    }
     running.values().forEach(run -> run.checks.values().forEach(sample -> sample.on(report)));
   }
 
-  void on(DirectorInput.PathsProbed probed) {
+  void onFailure(CheckId check, long now) {
+    forgetOldFailures(now);
+    failures.putLast(new Server(check.service(), check.address()), now);
+  }
+
+  private void forgetOldFailures(long now) {
+    while (!failures.isEmpty() && now - failures.firstEntry().getValue() >= STEADY_NANOS) {
+      failures.pollFirstEntry();
+    }
+  }
+
+  void on(DirectorInput.PathsProbed probed, long now) {
     Run run = running.remove(probed.id());
     if (run != null) {
+      forgetOldFailures(now);
       run.results = probed.results().stream().map(result -> withChecks(result, run)).toList();
     }
   }
 
-  private static Result withChecks(Result result, Run run) {
+  private Result withChecks(Result result, Run run) {
     ServerCheckSample sample = run.checks.get(result.probe());
-    return sample == null ? result : new Result(result.probe(), sample.outcome(), sample.passed());
+    if (sample == null) {
+      return result;
+    }
+    List<InetAddress> passed =
+        sample.passed().stream()
+            .filter(server -> run.asks || !failures.containsKey(new Server(sample.pool(), server)))
+            .toList();
+    return passed.isEmpty() && sample.outcome() == Outcome.PASSED
+        ? Result.unknown(result.probe(), passed)
+        : new Result(result.probe(), sample.outcome(), passed);
   }
 }

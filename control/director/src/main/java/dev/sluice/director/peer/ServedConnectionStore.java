@@ -6,6 +6,7 @@ import dev.sluice.lvs.connection.SyncedConnection;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * A view of the data plane's {@link ConnectionStore} from which connection sync reads the
@@ -139,6 +140,12 @@ public final class ServedConnectionStore implements ConnectionStore {
     return all.isEmpty()
         ? all
         : all.stream().filter(s -> !excludedServices.contains(s.service())).toList();
+  }
+
+  @Override
+  public List<SyncedConnection> admit(
+      List<SyncedConnection> connections, Predicate<SyncedConnection> ofOtherSite) {
+    return delegate.admit(connections, ofOtherSite);
   }
 
   @Override

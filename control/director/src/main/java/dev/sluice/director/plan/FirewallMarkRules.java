@@ -69,6 +69,14 @@ public final class FirewallMarkRules {
     return all;
   }
 
+  static boolean servesAny(List<MarkRule> rules, VirtualServer.Key service, Set<InetAddress> vips) {
+    return service.mark() == 0
+        ? vips.contains(service.address())
+        : rules.stream()
+            .filter(rule -> belongsTo(rule, service))
+            .anyMatch(rule -> vips.stream().anyMatch(vip -> matches(rule, vip)));
+  }
+
   private static boolean belongsTo(MarkRule rule, VirtualServer.Key service) {
     return rule.mark() == service.mark() && (rule.ipVersion() == 6) == service.ipv6();
   }

@@ -8,6 +8,7 @@ import dev.sluice.config.model.global.GlobalDefs;
 import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.SelectedService;
+import dev.sluice.config.model.service.SiteLayout;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
@@ -41,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * @param scripts the user and groups that run check scripts
  * @param notifyInitialState whether {@code rs_init_notifies} is set
  * @param inCluster whether the file has a {@code cluster} block
+ * @param site which servers are in other sites, or null if the director has no site
  * @param plane the data plane's settings and required capacity
  */
 public record ServicePlan(
@@ -51,6 +53,7 @@ public record ServicePlan(
     Scripts scripts,
     boolean notifyInitialState,
     boolean inCluster,
+    @Nullable SiteLayout site,
     PlaneSpec plane) {
   /**
    * The settings for the kernel's IPVS sync daemon, unless the configuration sets one of them. They
@@ -119,12 +122,19 @@ public record ServicePlan(
             configuration.cluster() != null),
         configuration.global().lvs().notifyInitialState(),
         configuration.cluster() != null,
+        configuration.siteLayout(),
         plane(configuration));
   }
 
   /** Returns the services that use a pool: the entries of its group, or only the pool's own key. */
   public List<VirtualServer.Key> members(VirtualServer.Key pool) {
     return groups.members(pool);
+  }
+
+  /** Returns whether the clients of a pool come to one of these VIPs. */
+  public boolean serves(VirtualServer.Key pool, Set<InetAddress> vips) {
+    return members(pool).stream()
+        .anyMatch(service -> FirewallMarkRules.servesAny(rules, service, vips));
   }
 
   /** Expands a pool's table entry into one entry for each service that uses the pool. */
@@ -135,7 +145,7 @@ public record ServicePlan(
   /** Returns a copy of this plan with other virtual servers. */
   public ServicePlan withPools(Map<VirtualServer.Key, VirtualServer> newPools) {
     return new ServicePlan(
-        newPools, groups, rules, owners, scripts, notifyInitialState, inCluster, plane);
+        newPools, groups, rules, owners, scripts, notifyInitialState, inCluster, site, plane);
   }
 
   /**

@@ -21,6 +21,7 @@ import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.symptom.DeadTunnel;
 import dev.sluice.lvs.symptom.PathProbe;
 import dev.sluice.lvs.symptom.ServerWithoutVip;
 import dev.sluice.sync.DrainedServerUsage;
@@ -379,6 +380,9 @@ public sealed interface DirectorInput {
 
   /** The results of {@link DirectorEffect.ProbeVips}, in the order of its probes. */
   record VipsProbed(List<VipProbe.Result> results) implements DirectorInput {}
+
+  /** All tunnels to healthy servers of other sites that keep failing their probes. */
+  record TunnelsProbed(List<DeadTunnel> dead) implements DirectorInput {}
 
   /** The results of the {@link DirectorEffect.ProbePaths} with this ID, one for each probe. */
   record PathsProbed(long id, List<PathProbe.Result> results) implements DirectorInput {}

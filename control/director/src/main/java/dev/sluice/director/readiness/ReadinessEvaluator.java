@@ -119,7 +119,8 @@ public final class ReadinessEvaluator {
       Set<ReadinessHold> active,
       Set<ReadinessHold> withCause,
       @Nullable String drain,
-      Set<InetAddress> faultyOnAllDirectors) {}
+      Set<InetAddress> faultyOnAllDirectors,
+      OtherSites otherSites) {}
 
   /** Returns the current cache key. */
   public Basis basis() {
@@ -128,7 +129,14 @@ public final class ReadinessEvaluator {
         timedHolds.active(),
         Set.copyOf(timedHolds.withCause()),
         drains.reason(),
-        faultyOnAllDirectors());
+        faultyOnAllDirectors(),
+        otherSites());
+  }
+
+  /** Returns what the peers offer the clients while a site or a director is drained. */
+  public OtherSites otherSites() {
+    boolean isStarting = timedHolds.active().contains(ReadinessHold.SITE_ORDERS);
+    return OtherSites.of(drains.siteName(), drains.siteCommands(), peers, isStarting);
   }
 
   /** Returns the active holds that block an action for an address. */
@@ -145,12 +153,13 @@ public final class ReadinessEvaluator {
   public Map<InetAddress, List<ReadinessHoldStatus>> holdsOf(
       Collection<InetAddress> vips, GatedAction action) {
     Map<InetAddress, List<ReadinessHoldStatus>> all = new HashMap<>();
+    OtherSites others = otherSites();
     finder()
         .servicesByAddress(vips, catalog.all(), services.table().services())
         .forEach((address, addressServices) ->
             all.put(
                 address,
-                holdsOf(address, addressServices).stream()
+                holdsOf(address, addressServices, others).stream()
                     .filter(h -> h.hold().blocks(action))
                     .toList()));
     return all;
@@ -184,7 +193,9 @@ public final class ReadinessEvaluator {
   }
 
   private List<ReadinessHoldStatus> holdsOf(
-      InetAddress address, List<VipReadinessConditions.Service> addressServices) {
+      InetAddress address,
+      List<VipReadinessConditions.Service> addressServices,
+      OtherSites others) {
     boolean announced = addresses.owners().announced().contains(address);
     // The class is the last one, because the peers that would get the clients may fail as well.
     List<ReadinessHoldStatus> provedFault =
@@ -251,7 +262,10 @@ public final class ReadinessEvaluator {
           ReadinessHold.SITE_ORDERS,
           "the peers have not reported yet whether the site is drained");
     }
-    all.add(new ReadinessHoldStatus(ReadinessHold.CONNECTIONS, connectionsCondition()));
+    if (waivesShortage(address, addressServices, others)) {
+      all.replaceAll(SiteReadinessConditions::waiveShortage);
+    }
+    all.add(new ReadinessHoldStatus(ReadinessHold.CONNECTIONS, timedHolds.syncCondition()));
     addTimedHold(all, ReadinessHold.CHANGES, "waiting for the peers' runtime overrides");
     addTimedHold(all, ReadinessHold.RECHECK, "servers that are down are being checked again");
     String drain = drains.reason();
@@ -261,6 +275,30 @@ public final class ReadinessEvaluator {
               ReadinessHold.DRAIN, new AnnounceCondition("drain", Effect.DEGRADED, drain)));
     }
     return all;
+  }
+
+  /**
+   * Returns the addresses that keep their clients even if they are short of servers, because the
+   * clients could only go to a drained site or director. Routes follow the same rule.
+   */
+  public Set<InetAddress> withWaivedShortage(Collection<InetAddress> vips) {
+    OtherSites others = otherSites();
+    if (!others.anyRouteDrained()) {
+      return Set.of();
+    }
+    return finder()
+        .servicesByAddress(vips, catalog.all(), services.table().services())
+        .entrySet()
+        .stream()
+        .filter(entry -> waivesShortage(entry.getKey(), entry.getValue(), others))
+        .map(Map.Entry::getKey)
+        .collect(Collectors.toSet());
+  }
+
+  private boolean waivesShortage(
+      InetAddress address, List<VipReadinessConditions.Service> own, OtherSites others) {
+    return others.areOnlyDrainedOnesLeft(address, addresses.owners().announced().contains(address))
+        && VipReadinessConditions.hasServerLeft(own, quorumOfAll);
   }
 
   private AnnounceCondition plane(InetAddress address) {
@@ -281,24 +319,6 @@ public final class ReadinessEvaluator {
       }
     }
     return serversByService;
-  }
-
-  private AnnounceCondition connectionsCondition() {
-    if (timedHolds.active().contains(ReadinessHold.CONNECTIONS)) {
-      return new AnnounceCondition(
-          "connections",
-          Effect.PENDING,
-          "waiting for the peers' connections, at most for sync_wait");
-    }
-    String text;
-    if (!peers.isSyncRunning()) {
-      text = "not shared: there is no connection_sync";
-    } else if (timedHolds.withCause().contains(ReadinessHold.CONNECTIONS)) {
-      text = "not in sync with the peers, but sync_wait has expired";
-    } else {
-      text = "in sync with the peers";
-    }
-    return new AnnounceCondition("connections", Effect.MET, text);
   }
 
   private void addTimedHold(List<ReadinessHoldStatus> holds, ReadinessHold hold, String text) {

@@ -73,6 +73,11 @@ public enum ReadinessHold {
     this.blockedActions = Set.of(blockedActions);
   }
 
+  /** Returns whether this hold stands for too few servers. */
+  public boolean isShortage() {
+    return this == QUORUM || this == SITE_QUORUM;
+  }
+
   /** Returns whether this hold blocks the action. */
   public boolean blocks(GatedAction action) {
     return blockedActions.contains(action);

@@ -45,6 +45,21 @@ public final class SiteReadinessConditions {
             "site", Effect.DEGRADED, fact, ProblemFixTexts.whyService(below.getFirst().getKey()));
   }
 
+  /** Waives a shortage of servers, for a site whose clients could only go to a drained one. */
+  static ReadinessHoldStatus waiveShortage(ReadinessHoldStatus status) {
+    AnnounceCondition condition = status.condition();
+    return status.hold().isShortage() && condition.effect() == Effect.DEGRADED
+        ? new ReadinessHoldStatus(
+            status.hold(),
+            new AnnounceCondition(
+                condition.name(),
+                Effect.LIMITED,
+                condition.text()
+                    + "; it keeps its clients, which would otherwise go to a drained site or director",
+                condition.remedy()))
+        : status;
+  }
+
   public static String belowQuorumMessage(String site, String service, LocalSiteServers servers) {
     return "site " + site + " is below its quorum in " + service + ", with " + servers.text();
   }

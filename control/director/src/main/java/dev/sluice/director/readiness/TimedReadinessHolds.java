@@ -1,5 +1,7 @@
 package dev.sluice.director.readiness;
 
+import dev.sluice.announce.AnnounceCondition;
+import dev.sluice.announce.AnnounceCondition.Effect;
 import dev.sluice.announce.router.RoutingDaemonSnapshot;
 import dev.sluice.check.CheckId;
 import dev.sluice.director.catalog.ServiceReconciler;
@@ -291,5 +293,24 @@ public final class TimedReadinessHolds {
       }
     }
     return delay;
+  }
+
+  /** Returns the state of the hold {@code CONNECTIONS} as a condition of an announcement. */
+  AnnounceCondition syncCondition() {
+    if (active().contains(ReadinessHold.CONNECTIONS)) {
+      return new AnnounceCondition(
+          "connections",
+          Effect.PENDING,
+          "waiting for the peers' connections, at most for sync_wait");
+    }
+    String text;
+    if (!peers.isSyncRunning()) {
+      text = "not shared: there is no connection_sync";
+    } else if (withCause().contains(ReadinessHold.CONNECTIONS)) {
+      text = "not in sync with the peers, but sync_wait has expired";
+    } else {
+      text = "in sync with the peers";
+    }
+    return new AnnounceCondition("connections", Effect.MET, text);
   }
 }

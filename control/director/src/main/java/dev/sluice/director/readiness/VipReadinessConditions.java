@@ -189,6 +189,14 @@ public final class VipReadinessConditions {
             "quorum", Effect.FAILED, fact + ", and no server takes clients", remedy);
   }
 
+  /** Returns whether the address would have its quorum if one healthy server were enough. */
+  static boolean hasServerLeft(List<Service> services, boolean requireAll) {
+    Predicate<Service> hasServer = s -> s.inPlane && s.serves && (s.proven || s.quorate);
+    return requireAll
+        ? services.stream().allMatch(hasServer)
+        : services.stream().anyMatch(hasServer);
+  }
+
   /**
    * Returns clauses to append to a message, which name the fallbacks that are in use. The string is
    * empty if there are none.

@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +65,10 @@ public final class SiteHealth {
   private List<SiteReport.Address> addressHealth = List.of();
   private @Nullable SiteState state;
   private boolean countCurrent;
+
+  /** Whether an address is healthy only because its shortage of servers is waived. */
+  private boolean shortOfServers;
+
   private long nextCountNanos = Long.MIN_VALUE;
 
   /** The pools in which some server has passed its checks since the start. */
@@ -133,7 +138,9 @@ public final class SiteHealth {
             isHealthy(),
             (int) servers.values().stream().filter(up -> up).count(),
             servers.size(),
-            !addressHealth.stream().allMatch(SiteReport.Address::healthy));
+            !addressHealth.stream().allMatch(SiteReport.Address::healthy),
+            shortOfServers,
+            site.tiers().quorum());
   }
 
   /**
@@ -152,9 +159,7 @@ public final class SiteHealth {
     basis = next;
     evaluatedServices = evaluateServices();
     inSiteNetwork = site.tiers().networks().stream().anyMatch(addresses::hasNonVirtualAddressIn);
-    addressHealth =
-        addressHealth(
-            site, next.active().stream().anyMatch(h -> h.blocks(GatedAction.SITE_HEALTH)));
+    addressHealth = addressHealth(site, next);
     // While the data plane is first loading, the file stays as the previous daemon left it.
     if (!loader.isFirstLoadPending() && site.healthFile() != null) {
       out.addIfChanged(new DirectorEffect.WriteHealthFile(addressHealth));
@@ -190,7 +195,7 @@ public final class SiteHealth {
     return all;
   }
 
-  private List<SiteReport.Address> addressHealth(Site site, boolean awaitsSiteCommands) {
+  private List<SiteReport.Address> addressHealth(Site site, ReadinessEvaluator.Basis inputs) {
     Map<InetAddress, List<VipDnsHealth.Service>> byAddress = new LinkedHashMap<>();
     for (VipDnsHealth.Service service : evaluatedServices) {
       for (InetAddress address : addresses.addressesOf(service.key())) {
@@ -200,15 +205,34 @@ public final class SiteHealth {
     VipDnsHealth.SiteDrainState drainState =
         drains.isSiteDrained()
             ? VipDnsHealth.SiteDrainState.DRAINED
-            : awaitsSiteCommands
+            : inputs.active().stream().anyMatch(h -> h.blocks(GatedAction.SITE_HEALTH))
                 ? VipDnsHealth.SiteDrainState.AWAITED
                 : VipDnsHealth.SiteDrainState.NONE;
     boolean requireAll = readiness.needsAllQuorums();
-    return byAddress.entrySet().stream()
-        .map(e ->
+    BiFunction<InetAddress, List<VipDnsHealth.Service>, SiteReport.Address> evaluate =
+        (address, services) ->
             VipDnsHealth.evaluate(
-                e.getKey(), site.name(), drainState, e.getValue(), requireAll, catalog.names()))
-        .toList();
+                address, site.name(), drainState, services, requireAll, catalog.names());
+    List<SiteReport.Address> all = new ArrayList<>();
+    Set<InetAddress> waived = readiness.withWaivedShortage(byAddress.keySet());
+    shortOfServers = false;
+    byAddress.forEach((address, services) -> {
+      SiteReport.Address health = evaluate.apply(address, services);
+      if (!health.healthy() && waived.contains(address)) {
+        health =
+            evaluate.apply(address, services.stream().map(SiteHealth::withoutShortage).toList());
+        shortOfServers |= health.healthy();
+      }
+      all.add(health);
+    });
+    return List.copyOf(all);
+  }
+
+  private static VipDnsHealth.Service withoutShortage(VipDnsHealth.Service service) {
+    return new VipDnsHealth.Service(
+        service.key(),
+        service.holds().stream().filter(hold -> !hold.isShortage()).toList(),
+        service.servers());
   }
 
   /**
@@ -255,16 +279,7 @@ public final class SiteHealth {
    * The state is unhealthy if clients cannot reach the healthy services.
    */
   public @Nullable SiteState state() {
-    return state == null || !state.healthy() || canServe()
-        ? state
-        : new SiteState(
-            state.hasClients(),
-            state.standby(),
-            state.borrows(),
-            false,
-            state.serversUp(),
-            state.servers(),
-            state.hasUnhealthyVip());
+    return state == null || !state.healthy() || canServe() ? state : state.unhealthy();
   }
 
   /**

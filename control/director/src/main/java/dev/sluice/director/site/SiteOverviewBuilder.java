@@ -59,10 +59,45 @@ public record SiteOverviewBuilder(
       Set.of(SiteCondition.DRAINED, SiteCondition.UNREACHABLE, SiteCondition.DOWN);
 
   /**
+   * A director of the cluster other than this one.
+   *
+   * @param name its name in the {@code cluster} block, or else the one that it has reported
+   * @param peer null if connection sync does not connect to it
+   */
+  public record OtherDirector(
+      @Nullable String name, InetAddress address, @Nullable String site, @Nullable Peer peer) {
+    /** Returns what the director reports, or null if it is not connected. */
+    public @Nullable DirectorSummary summary() {
+      return peer == null ? null : peer.summary();
+    }
+  }
+
+  /**
    * A director and the state that it reports for its site. The state is null if the director
    * reports none.
    */
   private record DirectorReport(SiteReport.Director director, @Nullable SiteState state) {}
+
+  /** Returns the peers, and then the other members of the {@code cluster} block. */
+  public List<OtherDirector> otherDirectors() {
+    Cluster cluster = configuration.get().cluster();
+    String self = configuration.get().directorName().orElse(null);
+    List<Cluster.Director> unconnected =
+        new ArrayList<>(cluster == null ? List.of() : cluster.directors());
+    unconnected.removeIf(member -> member.name().equals(self));
+    List<OtherDirector> all = new ArrayList<>();
+    for (Peer peer : peers.all()) {
+      Optional<Cluster.Director> entry = entryOf(peer);
+      entry.ifPresent(unconnected::remove);
+      if (!peer.isSelf()) {
+        String name = entry.map(Cluster.Director::name).orElse(peer.name());
+        all.add(new OtherDirector(name, peer.address(), siteOf(peer), peer));
+      }
+    }
+    unconnected.forEach(
+        member -> all.add(new OtherDirector(member.name(), member.address(), member.site(), null)));
+    return all;
+  }
 
   /**
    * Returns whether a server that a peer has connections to is missing here by design. That is the
@@ -79,7 +114,7 @@ public record SiteOverviewBuilder(
     return peer != null
         && peerSite != null
         && !peerSite.equals(localSite)
-        && (!catalog.isConfigured(service) || entryOf(peer).isPresent())
+        && (!catalog.isConfigured(service) || entryOf(peer).map(Cluster.Director::site).isPresent())
         && catalog.lacksServer(service, server);
   }
 
@@ -92,8 +127,7 @@ public record SiteOverviewBuilder(
 
   private Optional<Cluster.Director> entryOf(Peer peer) {
     return Optional.ofNullable(configuration.get().cluster())
-        .flatMap(cluster -> cluster.entryOf(peer.address(), peer.name()))
-        .filter(director -> director.site() != null);
+        .flatMap(cluster -> cluster.entryOf(peer.address(), peer.name()));
   }
 
   private @Nullable String siteOf(Peer peer) {
@@ -182,17 +216,7 @@ public record SiteOverviewBuilder(
                 self, /* address= */ null, /* here= */ true, /* reachable= */ true),
             health.state()));
     directorsWithSite().forEach(director -> all.putIfAbsent(director.site(), new ArrayList<>()));
-    List<Cluster.Director> unconnected =
-        new ArrayList<>(
-            directorsWithSite().filter(director -> !director.name().equals(self)).toList());
-    for (Peer peer : peers.all()) {
-      Optional<Cluster.Director> entry = entryOf(peer);
-      entry.ifPresent(unconnected::remove);
-      String name = entry.map(Cluster.Director::name).orElse(peer.name());
-      add(all, siteOf(peer), directorReport(name, peer.address(), peer.summary()));
-    }
-    unconnected.forEach(
-        member -> add(all, member.site(), directorReport(member.name(), member.address(), null)));
+    otherDirectors().forEach(other -> add(all, other.site(), directorReport(other)));
     drains.siteCommands().bySite().keySet().stream()
         .filter(drains.siteCommands()::isDrained)
         .sorted()
@@ -207,10 +231,11 @@ public record SiteOverviewBuilder(
     }
   }
 
-  private static DirectorReport directorReport(
-      @Nullable String name, InetAddress address, @Nullable DirectorSummary summary) {
+  private static DirectorReport directorReport(OtherDirector other) {
+    DirectorSummary summary = other.summary();
     return new DirectorReport(
-        new SiteReport.Director(name, Addresses.text(address), false, summary != null),
+        new SiteReport.Director(
+            other.name(), Addresses.text(other.address()), false, summary != null),
         summary == null || summary.drainStatus() == null ? null : summary.drainStatus().site());
   }
 

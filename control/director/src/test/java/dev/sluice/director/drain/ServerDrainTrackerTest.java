@@ -19,6 +19,7 @@ import dev.sluice.sync.DrainedServerUsage;
 import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.vrrp.VrrpState;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -296,7 +297,11 @@ class ServerDrainTrackerTest {
 
   private static RemainingServersCheck left(TestDirector director, ServiceChange... changes) {
     return RemainingServersCheck.of(
-        List.of(changes), director.view().plan(), director.view()::pool, _ -> Set.of());
+        List.of(changes),
+        director.view().plan(),
+        director.view()::pool,
+        _ -> Set.of(),
+        new SiteQuorums(Map.of(), false));
   }
 
   @Test

@@ -52,7 +52,7 @@ class ClientArrivalMonitorTest {
     pair.pass(5_000);
     pair.b.arrivals = Map.of(VIP, ROUTER);
 
-    assertThat(announcements(40)).containsExactly(3, 4, 6, 10, 18, 28, 38);
+    assertThat(announcements(40)).containsExactly(2, 3, 5, 9, 17, 27, 37);
     assertThat(problems(pair.b)).singleElement().asString().contains("this director", ROUTER);
     assertThat(problems(pair.a)).singleElement().asString().contains("lb2", ROUTER);
     assertThat(pair.a.all(DirectorEffect.MoveInstances.class)).isEmpty();

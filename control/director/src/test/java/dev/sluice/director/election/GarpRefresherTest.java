@@ -50,15 +50,19 @@ class GarpRefresherTest {
     assertThat(pair.a.all(DirectorEffect.SendGratuitousArp.class)).hasSize(1);
   }
 
-  /** Returns the GARPs of a master that is cut off from its peer, and serves nobody for 8 s. */
   private static List<DirectorEffect.SendGratuitousArp> whileUnserved(String text) {
+    return whileUnserved(text, 9);
+  }
+
+  /** Returns the GARPs of a master that is cut off from its peer, and serves nobody for a time. */
+  private static List<DirectorEffect.SendGratuitousArp> whileUnserved(String text, int seconds) {
     TestDirector director = new TestDirector();
     director.configure(text).become(VrrpState.MASTER);
     director.check(true, SERVER, Blocks.ONE);
     director.hear(TestDirector.peer(Stage.APART, null));
     director.forget();
     for (int second = 0; second < 20; second++) {
-      boolean failing = second < 8;
+      boolean failing = second < seconds;
       Set<VirtualServer.Key> web = Set.of(Blocks.WEB);
       director.give(new DirectorInput.Clients(failing ? Set.of() : web, failing ? web : Set.of()));
       director.pass(1_000);
@@ -79,6 +83,11 @@ class GarpRefresherTest {
         .hasSize(4)
         .containsOnly(
             new DirectorEffect.SendGratuitousArp(List.of(), List.of(Blocks.ip("10.0.0.1"))));
+  }
+
+  @Test
+  void theLastClientsBeforeALostVlanDoNotTakeTheGatewayFromTheNewMaster() {
+    assertThat(whileUnserved(natPair("", "10.0.0.1/24"), 1)).isEmpty();
   }
 
   @Test

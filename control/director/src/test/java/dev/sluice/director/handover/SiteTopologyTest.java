@@ -15,12 +15,12 @@ class SiteTopologyTest {
 
   private static SiteTopology with(Director other, SiteDrainCommands orders) {
     return new SiteTopology(
-        "north", List.of(new Director("here", "north", VIP, true), other), orders, Set.of());
+        "north", List.of(director("here", "north", VIP, true), other), orders, Set.of());
   }
 
   @Test
   void aDirectorOfTheSameSiteIsNoSuccessor() {
-    assertThat(with(new Director("b", "north", VIP, true), SiteDrainCommands.NONE).refusal())
+    assertThat(with(director("b", "north", VIP, true), SiteDrainCommands.NONE).refusal())
         .contains("no director of another site");
   }
 
@@ -28,7 +28,7 @@ class SiteTopologyTest {
   void theLastSiteStays() {
     assertThat(
             with(
-                    new Director("b", "south", Set.of(), true),
+                    director("b", "south", Set.of(), true),
                     SiteDrainCommands.NONE.with("south", true, 1, 1))
                 .refusal())
         .contains("site south is drained", "'sluice undrain site south'")
@@ -37,15 +37,15 @@ class SiteTopologyTest {
 
   @Test
   void theOtherSiteHasToKnowTheConnections() {
-    assertThat(with(new Director("b", "south", VIP, false), SiteDrainCommands.NONE).refusal())
+    assertThat(with(director("b", "south", VIP, false), SiteDrainCommands.NONE).refusal())
         .contains("not in sync with b");
   }
 
   @Test
   void aSiteBelowItsQuorumStaysWhileNobodyIsBetterOff() {
-    var weak = new Director("here", "north", Set.of(), true);
+    var weak = director("here", "north", Set.of(), true);
     for (Set<InetAddress> south : List.of(Set.<InetAddress>of(), VIP)) {
-      List<Director> all = List.of(weak, new Director("b", "south", south, true));
+      List<Director> all = List.of(weak, director("b", "south", south, true));
       var move = new SiteTopology("north", all, SiteDrainCommands.NONE, VIP);
       assertThat(move.refusal()).isNull();
       assertThat(move.addressMoves().stream().anyMatch(a -> a.obstacle() != null))
@@ -55,8 +55,13 @@ class SiteTopologyTest {
 
   @Test
   void theOtherSiteHasToAnnounceEachAddress() {
-    SiteTopology move = with(new Director("b", "south", Set.of(), true), SiteDrainCommands.NONE);
+    SiteTopology move = with(director("b", "south", Set.of(), true), SiteDrainCommands.NONE);
     assertThat(move.refusal()).isNull();
     assertThat(move.addressMoves().getFirst().obstacle()).contains("announces it");
+  }
+
+  private static Director director(
+      String name, String site, Set<InetAddress> vips, boolean inSync) {
+    return new Director(name, site, vips, inSync, List.of(), List.of());
   }
 }

@@ -229,6 +229,21 @@ class PathComparisonTest {
     assertThat(holdsRefusals(n1)).isFalse();
   }
 
+  @ParameterizedTest
+  @ValueSource(longs = {1_000, 21_000})
+  void aPeerVouchesOnlyForServersThatHaveNotFailedThereLately(long steadyMillis) {
+    Node n1 = cluster.add("n1", "192.0.2.1", PAIR + ANNOUNCED);
+    Node n2 = cluster.add("n2", "192.0.2.2", PAIR + ANNOUNCED);
+    n2.director.check(false, ONE, TWO);
+    n2.director.check(true, ONE, TWO);
+    n1.served = Set.of(WEB);
+    cluster.pass(steadyMillis);
+    n1.checksPass = false;
+    n1.failClients(Set.of(WEB));
+    cluster.pass(4_000);
+    assertThat(hasFault(n1)).isEqualTo(steadyMillis > 20_000);
+  }
+
   @Test
   void refusalsAreHeldBackForAtMostFiveSeconds() {
     Node n1 = pair(PAIR + instance(100) + service());

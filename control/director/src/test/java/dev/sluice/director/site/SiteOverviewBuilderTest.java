@@ -22,6 +22,7 @@ import dev.sluice.director.testing.TestDirector;
 import dev.sluice.director.testing.TestPair;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.sync.SyncSnapshot.Peer;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import java.net.InetAddress;
@@ -83,6 +84,17 @@ class SiteOverviewBuilderTest {
   private static Peer at(String address, Peer like) {
     return SamplePeers.peer(
         Blocks.ip(address), true, like.inbound(), like.outbound(), 0, 0, like.summary());
+  }
+
+  @Test
+  void theOtherDirectorsHaveTheirNamesInTheClusterBlockAndNeedNotBePeers() {
+    TestDirector director = ofOneFile();
+    Peer other = TestDirector.peer(SyncSnapshot.Stage.IN_STEP, pair("").b.told());
+    director.hear(at("10.2.0.11", other));
+
+    assertThat(director.view().otherDirectors())
+        .map(it -> it.name() + " " + it.site() + " " + (it.summary() != null))
+        .containsExactly("s1 south true", "s2 south false");
   }
 
   @Test

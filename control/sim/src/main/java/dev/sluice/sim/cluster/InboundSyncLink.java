@@ -152,7 +152,7 @@ final class InboundSyncLink {
    * Inserts the peer's connections. It runs on the director's thread, which owns the data plane.
    */
   private void insertConnections(Step.Insert step) {
-    InsertResult result = sync.insertConnections(link.address(), step.connections());
+    InsertResult result = sync.insertConnections(link.address(), step);
     sync.thread.post(() -> {
       if (waitsFor == Wait.DIRECTOR) {
         link.onInserted(step, result);

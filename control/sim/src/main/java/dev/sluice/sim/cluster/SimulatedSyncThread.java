@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * To save simulation time, a scan runs only if it could find something or a heartbeat is due.
  */
 final class SimulatedSyncThread implements SyncLinkEnvironment {
-  private static final long SCAN_INTERVAL_NANOS = SyncTiming.scanInterval(0, /* recorded= */ false);
+  private static final long SCAN_INTERVAL_NANOS = SyncTiming.scanInterval(0, /* slowly= */ false);
 
   final SimulatedThread thread;
   final SimulatedDaemon daemon;
@@ -150,19 +150,19 @@ final class SimulatedSyncThread implements SyncLinkEnvironment {
   }
 
   /** Inserts a peer's connections into the table. Returns null if there is no data plane. */
-  @Nullable InsertResult insertConnections(InetAddress peer, List<SyncedConnection> connections) {
+  @Nullable InsertResult insertConnections(InetAddress peer, ReceivingLink.Step.Insert step) {
     ConnectionStore store = store();
     if (store == null) {
       return null;
     }
     return missing.insert(
         peer,
-        connections,
+        step.connections(),
         nanos(),
         ours ->
             host.refusesSyncedConnections
                 ? new InsertResult(0, 0, ours.size())
-                : store.insert(ours));
+                : step.admission().insert(store, ours));
   }
 
   /**
@@ -214,6 +214,11 @@ final class SimulatedSyncThread implements SyncLinkEnvironment {
   @Override
   public ConnectionStoreReader reader() {
     return reader;
+  }
+
+  @Override
+  public List<ReceivingLink> peers() {
+    return links;
   }
 
   @Override

@@ -29,6 +29,9 @@ final class MemoryConnectionEntry {
    */
   List<MemoryRealServer> tried = List.of();
 
+  /** Whether a reply has passed here. A real plane then has the state SYNACK for a handshake. */
+  boolean answered;
+
   /**
    * What connection sync has last reported about this entry, or null if no scan has found the entry
    * yet.
@@ -60,6 +63,7 @@ final class MemoryConnectionEntry {
       server.established++;
       server.unanswered = 0;
     }
+    answered &= segment != TcpSegmentKind.SYN;
     state = next;
     lastSeenNanos = now;
   }
@@ -91,6 +95,7 @@ final class MemoryConnectionEntry {
    */
   boolean isStaleHandshake(long now) {
     return state == ConnectionState.SYN_RECV
+        && !answered
         && server.real.method().translates()
         && now - lastSeenNanos > SETTLE_NANOS;
   }

@@ -165,6 +165,7 @@ public final class MemoryPlane implements ForwardingPlane, ConnectionSyncPlane {
       return false;
     }
     entry.tried = List.of();
+    entry.answered = true;
     entry.server.unanswered = 0;
     return true;
   }

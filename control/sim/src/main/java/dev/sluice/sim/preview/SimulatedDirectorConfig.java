@@ -128,6 +128,7 @@ public final class SimulatedDirectorConfig {
         sync,
         file.announce(),
         file.site(),
+        file.siteLayout(),
         file.api(),
         List.of(),
         file.kubernetes(),

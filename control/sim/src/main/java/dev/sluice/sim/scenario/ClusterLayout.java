@@ -116,6 +116,8 @@ public record ClusterLayout(
     /** Servers come and go without a reload. */
     DISCOVERY,
     QUORUM_OF_TWO,
+    /** With {@link Kind#SITES}, a site is short of servers as soon as one of its two is down. */
+    SITE_QUORUM_OF_TWO,
 
     /** The file has a {@code cluster} block, and server N runs on the host of director N. */
     SERVERS_ON_DIRECTORS,

@@ -175,7 +175,8 @@ public final class ScenarioConfigGenerator {
               + Addresses.text(layout.host(site.equals(ClusterLayout.site(0)) ? 1 : 2, 0))
               + (layout.has(Option.IPV6) ? "/32" : "/16");
       String borrowing = layout.has(Option.EAGER_BORROWING) ? "borrow_below 100%" : "";
-      text.append(block("site " + site, network, "quorum 1", borrowing));
+      String quorum = "quorum " + (layout.has(Option.SITE_QUORUM_OF_TWO) ? 2 : 1);
+      text.append(block("site " + site, network, quorum, borrowing));
     }
     if (layout.hasClusterBlock()) {
       String directors =

@@ -7,11 +7,31 @@ import dev.sluice.announce.RouteClass;
  * announce-config}.
  *
  * <p>The configuration matches the devices of the {@link RouteClass}es and names no address, so it
- * stays the same whatever is announced. The class becomes the route's metric. The classes drain and
- * last also get the community GRACEFUL_SHUTDOWN (RFC 8326). BIRD and FRR are given the same origin
- * and metric; otherwise routers would not spread clients over directors of both kinds.
+ * stays the same whatever is announced. The class becomes the route's metric. That stops at the
+ * neighboring AS, so each class but up also gets a community of its own, and the classes drain and
+ * last get GRACEFUL_SHUTDOWN (RFC 8326). BIRD and FRR are given the same origin and metric;
+ * otherwise routers would not spread clients over directors of both kinds.
  */
 public final class RoutingDaemonConfigGenerator {
+  /** A private AS number (RFC 6996). The community's other half is 8000 plus the class's MED. */
+  private static final int COMMUNITY_AS = 65534;
+
+  private static final int COMMUNITY_BASE = 8000;
+
+  /**
+   * How the AS path grows from one class to the next. Only routers in another AS accept the result.
+   *
+   * @param as the number of the directors' autonomous system
+   * @param step how many more times each class repeats that number than the class before it
+   */
+  public record Prepending(long as, int step) {
+    public static final Prepending NONE = new Prepending(0, 0);
+
+    private int count(RouteClass routeClass) {
+      return step * routeClass.metric() / RouteClass.BACKUP.metric();
+    }
+  }
+
   private RoutingDaemonConfigGenerator() {}
 
   /**
@@ -23,8 +43,8 @@ public final class RoutingDaemonConfigGenerator {
   }
 
   /** Returns the configuration for BIRD 2, with an example BGP session in a comment. */
-  public static String bird() {
-    return birdFilter()
+  public static String bird(Prepending prepending) {
+    return birdFilter(prepending)
         + """
         # A session for each router, with your addresses and numbers:
         #
@@ -41,7 +61,7 @@ public final class RoutingDaemonConfigGenerator {
 
   /** Returns the configuration for BIRD 2, with an example OSPF instance in a comment. */
   public static String birdOspf() {
-    return birdFilter()
+    return birdFilter(Prepending.NONE)
         + """
         # OSPF for each address family, with your interfaces and area numbers:
         #
@@ -94,7 +114,7 @@ public final class RoutingDaemonConfigGenerator {
         .formatted(entries);
   }
 
-  private static String birdFilter() {
+  private static String birdFilter(Prepending prepending) {
     var rules = new StringBuilder();
     for (RouteClass routeClass : RouteClass.values()) {
       rules.append(
@@ -103,7 +123,14 @@ public final class RoutingDaemonConfigGenerator {
                   routeClass.device(),
                   routeClass.metric(),
                   ospfMetric(routeClass),
-                  routeClass.wantsClients() ? "" : "bgp_community.add((65535, 0)); "));
+                  (routeClass.wantsClients() ? "" : "bgp_community.add((65535, 0)); ")
+                      + (routeClass == RouteClass.UP
+                          ? ""
+                          : "bgp_community.add((%d, %d)); "
+                              .formatted(COMMUNITY_AS, COMMUNITY_BASE + routeClass.metric()))
+                      + "bgp_path.prepend(%d); "
+                          .formatted(prepending.as())
+                          .repeat(prepending.count(routeClass))));
     }
     return """
     # The addresses that sluice announces. For bird.conf, above BGP and OSPF;
@@ -130,7 +157,7 @@ public final class RoutingDaemonConfigGenerator {
    *
    * @param as the number of the directors' autonomous system
    */
-  public static String frr(long as) {
+  public static String frr(long as, Prepending prepending) {
     var entries = new StringBuilder();
     for (RouteClass routeClass : RouteClass.values()) {
       entries.append(
@@ -145,7 +172,7 @@ public final class RoutingDaemonConfigGenerator {
                   routeClass.metric() + 10,
                   routeClass.device(),
                   routeClass.metric(),
-                  routeClass.wantsClients() ? "" : " set community graceful-shutdown\n"));
+                  frrMarks(routeClass, prepending)));
     }
     return """
     ! The addresses that sluice announces. For frr.conf, which needs a 'bgp router-id':
@@ -175,5 +202,18 @@ public final class RoutingDaemonConfigGenerator {
     !   neighbor 192.0.2.1 route-map OURS out
     """
         .formatted(entries, as, as);
+  }
+
+  private static String frrMarks(RouteClass routeClass, Prepending prepending) {
+    if (routeClass == RouteClass.UP) {
+      return "";
+    }
+    String path = (" " + prepending.as()).repeat(prepending.count(routeClass));
+    return " set community %d:%d%s\n%s"
+        .formatted(
+            COMMUNITY_AS,
+            COMMUNITY_BASE + routeClass.metric(),
+            routeClass.wantsClients() ? "" : " graceful-shutdown",
+            path.isEmpty() ? "" : " set as-path prepend" + path + "\n");
   }
 }

@@ -211,7 +211,12 @@ public final class FrameReader {
         pendingSummary().serverUsage.read(type, body);
         yield null;
       }
-      case DrainStatusFrames.STATUS, DrainStatusFrames.NETWORK -> {
+      case DrainStatusFrames.STATUS,
+          DrainStatusFrames.NETWORK,
+          DrainStatusFrames.ROUTES,
+          DrainStatusFrames.BACKUP_ROUTE,
+          DrainStatusFrames.STOPPED_TUNNEL,
+          DrainStatusFrames.UNPROVEN_TUNNEL -> {
         pendingSummary().drainStatus.read(type, body);
         yield null;
       }

@@ -157,7 +157,7 @@ public final class FrameWriter {
     ClientArrivalFrames.write(director.arrivals(), this);
     PathFrames.write(director.paths(), this);
     for (ServerWithoutVip server : director.serversWithoutVip()) {
-      ServerWithoutVipFrame.write(server, this);
+      ServerWithoutVipFrame.write(ServerWithoutVipFrame.TYPE, server, this);
     }
     for (PrimaryChoice choice : director.primaries()) {
       byte[] text = (choice.server() + " " + choice.service()).getBytes(StandardCharsets.UTF_8);

@@ -21,14 +21,16 @@ final class ServerWithoutVipFrame {
 
   private ServerWithoutVipFrame() {}
 
-  static void write(ServerWithoutVip one, FrameWriter out) throws IOException {
+  static void write(int type, ServerWithoutVip one, FrameWriter out, byte... trailer)
+      throws IOException {
     byte[] vip = one.service().address().getAddress();
     byte[] server = one.server().getAddress();
-    out.beginFrame(TYPE, HEADER_BYTES + vip.length + server.length)
+    out.beginFrame(type, HEADER_BYTES + vip.length + server.length + trailer.length)
         .putShort((short) one.service().port())
         .put((byte) vip.length)
         .put(vip)
-        .put(server);
+        .put(server)
+        .put(trailer);
   }
 
   /** Returns the server, or null if its addresses have an unknown length. */

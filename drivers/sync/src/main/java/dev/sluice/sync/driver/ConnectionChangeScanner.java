@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>Without receivers, it only lets the store do its periodic work.
  *   <li>While connections change, it scans about ten times a second, or four times if sync records
- *       report every new connection.
+ *       report every new connection, or there are many peers.
  *   <li>After some seconds without a change, it is idle: it only polls whether the table is quiet,
  *       and scans when a sender requests a scan for its heartbeat.
  * </ul>
@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 final class ConnectionChangeScanner implements Runnable {
   private final ConnectionStoreReader reader;
   private final BooleanSupplier mayRelyOnRecords;
+  private final BooleanSupplier mustSaveRounds;
   private final Runnable onIteration;
   private final Consumer<RuntimeException> onFailure;
 
@@ -56,17 +57,20 @@ final class ConnectionChangeScanner implements Runnable {
    * Creates a scanner, which does nothing until it is run.
    *
    * @param mayRelyOnRecords whether all services have sync records, and nobody waits for a scan
+   * @param mustSaveRounds whether there are too many receivers for frequent scans
    * @param onIteration called on the scanner thread several times a second
    * @param onFailure receives the exception of a failed scan
    */
   ConnectionChangeScanner(
       ConnectionStoreReader reader,
       BooleanSupplier mayRelyOnRecords,
+      BooleanSupplier mustSaveRounds,
       Runnable onIteration,
       Consumer<RuntimeException> onFailure) {
     this.onFailure = onFailure;
     this.reader = reader;
     this.mayRelyOnRecords = mayRelyOnRecords;
+    this.mustSaveRounds = mustSaveRounds;
     this.onIteration = onIteration;
   }
 
@@ -234,7 +238,8 @@ final class ConnectionChangeScanner implements Runnable {
       }
       while (!closed && !(isIdle() && scanRequested.get())) {
         boolean recorded = !receivers.containsValue(false) && mayRelyOnRecords.getAsBoolean();
-        long activeIntervalNanos = SyncTiming.scanInterval(durationNanos, recorded);
+        long activeIntervalNanos =
+            SyncTiming.scanInterval(durationNanos, recorded || mustSaveRounds.getAsBoolean());
         long remainingNanos =
             startNanos
                 + (isIdle() ? SyncTiming.IDLE_POLL_INTERVAL_NANOS : activeIntervalNanos)

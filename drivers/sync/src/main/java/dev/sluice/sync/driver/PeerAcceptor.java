@@ -4,6 +4,7 @@ import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.SocketError;
 import dev.sluice.linux.process.PortOwner;
 import dev.sluice.sync.SyncEvent;
+import dev.sluice.sync.machine.ConnectedReceivers;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -21,8 +22,11 @@ import org.jspecify.annotations.Nullable;
  * SyncDriver} creates it, and calls {@link #fault} and {@link #close} from other threads.
  */
 final class PeerAcceptor implements Runnable {
-  /** The maximum number of accepted connections that have not been authenticated yet. */
-  private static final int MAX_PENDING_HANDSHAKES = 16;
+  /**
+   * The maximum number of accepted connections that have not been authenticated yet. After a start,
+   * all peers may connect at once.
+   */
+  private static final int MAX_PENDING_HANDSHAKES = ConnectedReceivers.MAX_RECEIVERS;
 
   private static final long RETRY_INTERVAL_NANOS = 3_000_000_000L;
 

@@ -117,8 +117,8 @@ public final class SyncDriver implements AutoCloseable {
     ctx.peers = Set.copyOf(desired.peers());
     PeerAcceptor openAcceptor = ensureAcceptor(ctx, desired.port());
     peers.apply(desired.peers(), peer -> startReceiver(ctx, peer, desired.port()));
-    running =
-        new Running(ctx, openAcceptor, peers().stream().map(driver -> driver.receiving).toList());
+    ctx.links = peers().stream().map(driver -> driver.receiving).toList();
+    running = new Running(ctx, openAcceptor, ctx.links);
     try {
       ensureRecordListener(ctx, desired.port()).peers(peers());
     } finally {

@@ -10,11 +10,13 @@ import dev.sluice.sync.codec.SyncMessage.Hello;
 import dev.sluice.sync.machine.ConnectedReceivers;
 import dev.sluice.sync.machine.ConnectionAttemptExchange;
 import dev.sluice.sync.machine.ConnectionStoreReader;
+import dev.sluice.sync.machine.ReceivingLink;
 import dev.sluice.sync.machine.SyncLinkEnvironment;
 import dev.sluice.sync.machine.SyncRecordRecipients;
 import dev.sluice.sync.machine.SyncTiming;
 import java.net.InetAddress;
 import java.time.Instant;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -42,6 +44,11 @@ import org.jspecify.annotations.Nullable;
 final class SyncDriverContext implements SyncLinkEnvironment {
   private static final int MAX_REPORTED_BUGS = 10;
 
+  /** With more peers, the fixed costs of rounds and of their reports outweigh the connections. */
+  private static final int MANY_PEERS = 16;
+
+  private static final long MANY_PEERS_PROGRESS_NANOS = 250_000_000;
+
   final ConnectionTableAccess access;
   final Consumer<SyncEvent> events;
 
@@ -59,6 +66,7 @@ final class SyncDriverContext implements SyncLinkEnvironment {
   private boolean syncRecordsDisabled;
   private volatile long lastProgressNanos = System.nanoTime();
   volatile Set<InetAddress> peers = Set.of();
+  volatile List<ReceivingLink> links = List.of();
 
   /**
    * Exchanges the counts of recent connection attempts, which the protocol calls traffic, with the
@@ -90,6 +98,7 @@ final class SyncDriverContext implements SyncLinkEnvironment {
         new ConnectionChangeScanner(
             reader,
             () -> access.hasOnlyTcp() && !isUrgent(),
+            () -> hasManyPeers() && !access.isAwaitingPeers(),
             this::closeStalledLinks,
             this::reportBug);
   }
@@ -115,6 +124,11 @@ final class SyncDriverContext implements SyncLinkEnvironment {
   }
 
   @Override
+  public List<ReceivingLink> peers() {
+    return links;
+  }
+
+  @Override
   public long nanos() {
     return System.nanoTime();
   }
@@ -135,10 +149,16 @@ final class SyncDriverContext implements SyncLinkEnvironment {
     // Progress notifications are rate limited. Each one makes the director reconcile, which costs
     // more than syncing a thousand connections.
     long now = nanos();
-    if (isUrgent() || now - lastProgressNanos > SyncTiming.IDLE_DELAY_NANOS) {
+    long elapsed = now - lastProgressNanos;
+    boolean urgent = isUrgent() && (!hasManyPeers() || elapsed > MANY_PEERS_PROGRESS_NANOS);
+    if (urgent || elapsed > SyncTiming.IDLE_DELAY_NANOS) {
       lastProgressNanos = now;
       onChanged.run();
     }
+  }
+
+  private boolean hasManyPeers() {
+    return links.size() > MANY_PEERS;
   }
 
   /**

@@ -173,7 +173,8 @@ final class SyncReceiverTask implements Runnable {
       switch (step) {
         case Step.Read _ -> step = read(peerLink);
         case Step.Insert insert -> {
-          receiving.onInserted(insert, context.access.insert(peer, insert.connections()));
+          receiving.onInserted(
+              insert, context.access.insert(peer, insert.connections(), insert.admission()));
           step = read(peerLink);
         }
         case Step.AwaitPlane _ -> {

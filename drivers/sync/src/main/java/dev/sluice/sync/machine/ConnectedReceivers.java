@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConnectedReceivers<T extends SyncMessageSink> {
   /** The maximum number of receivers at the same time. */
-  public static final int MAX_RECEIVERS = 16;
+  public static final int MAX_RECEIVERS = 64;
 
   private static final int MAX_REMEMBERED_ADDRESSES = 4 * MAX_RECEIVERS;
   private static final Direction NOT_CONNECTED =
@@ -87,7 +87,12 @@ public final class ConnectedReceivers<T extends SyncMessageSink> {
           MAX_RECEIVERS + " directors already receive our connections, which is the maximum");
       return null;
     }
-    return new SendingLink(host, link, status, () -> unregister(remoteHello.incarnationId(), link));
+    return new SendingLink(
+        host,
+        link,
+        status,
+        peer -> isSame(peer, remoteAddress, remoteHello.incarnationId()),
+        () -> unregister(remoteHello.incarnationId(), link));
   }
 
   /**
@@ -148,21 +153,16 @@ public final class ConnectedReceivers<T extends SyncMessageSink> {
     List<InetAddress> others = new ArrayList<>();
     byAddress.forEach((remoteAddress, receiver) -> {
       if (links.containsKey(receiver.incarnationId())
-          && !isAmong(peers, remoteAddress, receiver.incarnationId())) {
+          && peers.stream()
+              .noneMatch(peer -> isSame(peer, remoteAddress, receiver.incarnationId()))) {
         others.add(remoteAddress);
       }
     });
     return List.copyOf(others);
   }
 
-  private static boolean isAmong(
-      List<ReceivingLink> peers, InetAddress remoteAddress, long incarnationId) {
-    for (ReceivingLink peer : peers) {
-      if (peer.address().equals(remoteAddress) || peer.incarnationId() == incarnationId) {
-        return true;
-      }
-    }
-    return false;
+  private static boolean isSame(ReceivingLink peer, InetAddress remoteAddress, long incarnationId) {
+    return peer.address().equals(remoteAddress) || peer.incarnationId() == incarnationId;
   }
 
   /** Returns the open links. */

@@ -128,6 +128,10 @@ final class MissingConnectionTracker {
             && now - lastSnapshotNanos >= QUIET_PERIOD_NANOS);
   }
 
+  boolean isInSnapshot() {
+    return round.isSnapshot();
+  }
+
   long overflowCount() {
     return overflows.count();
   }

@@ -79,13 +79,7 @@ public final class MissingServerTracker {
     }
     isForeign.values().removeIf(foreignServer -> foreignServer);
     recordUse(peer, isForeign.keySet(), nowNanos);
-    InsertResult result = store.apply(relevant);
-    return new InsertResult(
-        result.inserted() + connections.size() - relevant.size(),
-        result.unknownService(),
-        result.tableFull(),
-        result.portConflicts(),
-        result.recycled());
+    return store.apply(relevant).plus(connections.size() - relevant.size(), 0);
   }
 
   /**

@@ -1,8 +1,10 @@
 package dev.sluice.sync.machine;
 
+import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.linux.Addresses;
 import dev.sluice.lvs.connection.ConnectionStore.InsertResult;
 import dev.sluice.lvs.connection.SyncedConnection;
+import dev.sluice.sync.CopyAdmission;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.SyncEvent;
 import dev.sluice.sync.SyncSnapshot;
@@ -72,7 +74,11 @@ public final class ReceivingLink {
   /** The name from the peer's last summary. Like the site, it is kept while the peer is absent. */
   private @Nullable String name;
 
-  private @Nullable String site;
+  private volatile @Nullable String site;
+
+  /** The networks of the servers in the peer's site. */
+  private volatile List<Net> networks = List.of();
+
   private int failures;
   private Attempt attempt = new Attempt(0);
 
@@ -123,7 +129,7 @@ public final class ReceivingLink {
     record Read() implements Step {}
 
     /** Insert these connections into the data plane. */
-    record Insert(List<SyncedConnection> connections) implements Step {}
+    record Insert(List<SyncedConnection> connections, CopyAdmission admission) implements Step {}
 
     /** Read nothing until the local data plane is loaded. */
     record AwaitPlane() implements Step {}
@@ -278,7 +284,7 @@ public final class ReceivingLink {
     return switch (next) {
       case Next.Read _ -> finishMessage();
       case Next.Insert(var connections) ->
-          new Step.Insert(attempt.clock.addTransitDelay(connections, host.nanos()));
+          new Step.Insert(attempt.clock.addTransitDelay(connections, host.nanos()), admission());
       case Next.ServerRemoved(var server) -> {
         host.onServerRemoved(address, server);
         yield finishMessage();
@@ -303,6 +309,46 @@ public final class ReceivingLink {
         yield new Step.Close(reason, attempt.incompatible && !self);
       }
     };
+  }
+
+  private CopyAdmission admission() {
+    if (isOfOtherSite()) {
+      return new CopyAdmission.OtherSite();
+    }
+    return missing.isInSnapshot()
+        ? new CopyAdmission.Relayed(
+            host.peers().stream()
+                .filter(ReceivingLink::isOfOtherSite)
+                .flatMap(peer -> peer.networks.stream())
+                .distinct()
+                .toList())
+        : new CopyAdmission.OwnSite();
+  }
+
+  /** Returns whether this director and the peer have named different sites. */
+  boolean isOfOtherSite() {
+    DirectorSummary local = host.summary();
+    String peerSite = site;
+    return local != null
+        && local.site() != null
+        && peerSite != null
+        && !peerSite.equals(local.site());
+  }
+
+  boolean sharesSiteWith(ReceivingLink other) {
+    return Objects.equals(site, other.site);
+  }
+
+  boolean isConnected() {
+    return contact.summary() != null;
+  }
+
+  List<Net> networks() {
+    return networks;
+  }
+
+  static List<Net> networksOf(DirectorSummary summary) {
+    return summary.drainStatus() == null ? List.of() : summary.drainStatus().networks();
   }
 
   /** Continues after {@link Step.Insert}. The result is null if no data plane is loaded. */
@@ -354,6 +400,7 @@ public final class ReceivingLink {
       publish(new Contact(true, summary, null));
       name = summary.name();
       site = summary.site();
+      networks = networksOf(summary);
     } else {
       publishStage();
     }

@@ -1,7 +1,9 @@
 package dev.sluice.sync.machine;
 
+import dev.sluice.lvs.connection.ConnectionStore.Page;
 import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.sync.DirectorSummary;
+import dev.sluice.sync.ServerNetworks;
 import dev.sluice.sync.SyncSnapshot.Stage;
 import dev.sluice.sync.codec.SyncMessage;
 import dev.sluice.sync.codec.SyncMessage.Round;
@@ -11,6 +13,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +40,9 @@ public final class SendingLink {
   private final SyncLinkEnvironment host;
   private final SyncMessageSink transport;
   private final SyncDirectionTracker status;
+
+  /** Finds the link in the opposite direction, which knows the receiver's site. */
+  private final Predicate<ReceivingLink> isFromReceiver;
 
   /**
    * Unregisters the link. It returns false if a newer link has replaced this one, and now owns the
@@ -66,7 +72,9 @@ public final class SendingLink {
       SyncLinkEnvironment host,
       SyncMessageSink transport,
       SyncDirectionTracker status,
+      Predicate<ReceivingLink> isFromReceiver,
       BooleanSupplier unregister) {
+    this.isFromReceiver = isFromReceiver;
     this.host = host;
     this.transport = transport;
     this.status = status;
@@ -187,6 +195,7 @@ public final class SendingLink {
       sender.abortRound();
       return;
     }
+    datedPage = sender.round().isSnapshot() ? withoutThirdSites(datedPage) : datedPage;
     writePage(datedPage);
     // Pages can be slow and nearly empty, and the receiver must not take that for silence.
     if (host.nanos() - flushedNanos > SyncTiming.HEARTBEAT_INTERVAL_NANOS) {
@@ -196,6 +205,34 @@ public final class SendingLink {
     }
     status.addConnections(datedPage.page().connections().size());
     sender.advanceCursor(datedPage.page().next());
+  }
+
+  /**
+   * Leaves the connections to a third site's servers out of a snapshot for another site, because
+   * that site's directors send them. Every director has all connections, so a director that starts
+   * would otherwise get each of them from every peer.
+   */
+  private DatedPage withoutThirdSites(DatedPage dated) {
+    List<ReceivingLink> far = host.peers().stream().filter(ReceivingLink::isOfOtherSite).toList();
+    ReceivingLink receiver = far.stream().filter(isFromReceiver).findFirst().orElse(null);
+    DirectorSummary local = host.summary();
+    if (receiver == null || local == null) {
+      return dated;
+    }
+    var ofThirdSite =
+        new ServerNetworks(
+            far.stream()
+                .filter(peer -> peer.isConnected() && !peer.sharesSiteWith(receiver))
+                .flatMap(peer -> peer.networks().stream())
+                .distinct()
+                .toList());
+    // The networks of sites may overlap.
+    var needed =
+        new ServerNetworks(receiver.networks())
+            .or(new ServerNetworks(ReceivingLink.networksOf(local)));
+    List<SyncedConnection> kept =
+        dated.page().connections().stream().filter(ofThirdSite.negate().or(needed)).toList();
+    return new DatedPage(new Page(kept, dated.page().next()), dated.atNanos());
   }
 
   private void endRound() throws IOException {

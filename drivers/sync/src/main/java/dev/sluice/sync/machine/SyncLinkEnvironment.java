@@ -7,6 +7,7 @@ import dev.sluice.sync.SyncSnapshot;
 import dev.sluice.sync.codec.SyncMessage;
 import java.net.InetAddress;
 import java.time.Instant;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +36,11 @@ public interface SyncLinkEnvironment {
    */
   default @Nullable ConnectionAttemptExchange traffic() {
     return null;
+  }
+
+  /** Returns the inbound links from all peers, which know the peers' sites. */
+  default List<ReceivingLink> peers() {
+    return List.of();
   }
 
   /** Returns the time of the monotonic clock, in nanoseconds. */

@@ -71,10 +71,11 @@ public final class SyncTiming {
    * Returns the time from the start of one scan to the start of the next.
    *
    * @param scanDurationNanos how long the last scan took
-   * @param recorded whether every peer learns of every new connection by its sync record
+   * @param slowly whether to scan as seldom as is allowed, for example because every peer learns of
+   *     every new connection by its sync record
    */
-  public static long scanInterval(long scanDurationNanos, boolean recorded) {
-    return recorded
+  public static long scanInterval(long scanDurationNanos, boolean slowly) {
+    return slowly
         ? MAX_SCAN_INTERVAL_NANOS
         : Math.clamp(
             scanDurationNanos * SCAN_INTERVAL_FACTOR,

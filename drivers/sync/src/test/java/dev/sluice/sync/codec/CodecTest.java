@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.PoolPolicy.Share;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.lvs.symptom.ServerWithoutVip;
@@ -258,10 +259,10 @@ class CodecTest {
 
   @Test
   void aRunningDrainAndAnUnhealthyVipRoundTrip() throws IOException {
-    var site = new SiteState(true, false, false, true, 1, 2, true);
-    var status = new DrainStatus(false, List.of(), false, null, site, true);
+    var site = new SiteState(true, false, false, true, 1, 2, true, true, new Share(50, true));
+    var status = new DrainStatus(false, List.of(), false, null, site, true, null, List.of());
     same(
-        "00000010 2a 08 00 00000000 19 00000001 00000002" + "00000005 0b 18 0000 61",
+        "00000014 2a 08 00 00000000 79 00000001 00000002 00000032" + "00000005 0b 18 0000 61",
         new SyncMessage.Summary(
             new DirectorSummary(
                 "a",

@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.forwarding.Protocol;
+import dev.sluice.config.model.service.PoolPolicy.Share;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.symptom.DeadTunnel;
+import dev.sluice.lvs.symptom.ServerWithoutVip;
 import dev.sluice.sync.DirectorSummary;
 import dev.sluice.sync.DrainStatus;
 import dev.sluice.sync.DrainedServerUsage;
@@ -15,6 +18,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
@@ -73,31 +77,52 @@ class ServerUsageFramesTest {
             new Net(InetAddress.ofLiteral("2001:db8::1"), 128));
     for (DrainStatus standing :
         List.of(
-            new DrainStatus(true, List.of(), false, null, null, false),
+            new DrainStatus(true, List.of(), false, null, null, false, null, List.of()),
             new DrainStatus(
                 false,
                 List.of(),
                 true,
                 null,
-                new SiteState(true, false, true, false, 1, 70_000, false),
-                false),
+                new SiteState(
+                    true, false, true, false, 1, 70_000, false, true, new Share(50, true)),
+                false,
+                new DrainStatus.Routes("up", "", DrainStatus.NewClients.LOST, Map.of()),
+                List.of()),
             new DrainStatus(
                 false,
                 List.of(),
                 true,
                 null,
-                new SiteState(true, true, false, false, 0, 0, false),
-                false),
+                new SiteState(true, true, false, false, 0, 0, false, false, new Share(2, false)),
+                false,
+                new DrainStatus.Routes(
+                    "last",
+                    "a probe fails",
+                    DrainStatus.NewClients.FEW,
+                    Map.of(
+                        InetAddress.ofLiteral("192.0.2.10"),
+                        DrainStatus.BackupCause.SHORTAGE,
+                        InetAddress.ofLiteral("2001:db8::10"),
+                        DrainStatus.BackupCause.CONFIGURED)),
+                List.of()),
             new DrainStatus(
                 false,
                 networks,
                 true,
                 new DrainStatus.Clients(DrainedServerUsage.Traffic.IDLE, 9),
-                new SiteState(false, false, false, true, 2, 2, true),
-                true))) {
+                new SiteState(false, false, false, true, 2, 2, true, true, new Share(50, true)),
+                true,
+                null,
+                List.of(deadTunnel("10.0.0.1", true), deadTunnel("10.0.0.2", false))))) {
       assertThat(sent(out -> DrainStatusFrames.write(standing, out)).drainStatus())
           .isEqualTo(standing);
     }
     assertThat(sent(_ -> {}).drainStatus()).isNull();
+  }
+
+  private static DeadTunnel deadTunnel(String server, boolean hasAnswered) {
+    var service = new VirtualServer.Key(InetAddress.ofLiteral("192.0.2.10"), 80, Protocol.TCP);
+    return new DeadTunnel(
+        new ServerWithoutVip(service, InetAddress.ofLiteral(server)), hasAnswered, !hasAnswered);
   }
 }

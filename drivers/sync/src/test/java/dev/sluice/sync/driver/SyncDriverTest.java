@@ -470,9 +470,11 @@ class SyncDriverTest {
       first = link.read(SyncTiming.ACK_TIMEOUT_NANOS);
     }
     var round = (SyncMessage.Round) first;
-    assertThat(link.read(SyncTiming.ACK_TIMEOUT_NANOS)).isInstanceOf(SyncMessage.Clock.class);
-    assertThat(link.read(SyncTiming.ACK_TIMEOUT_NANOS)).isInstanceOf(SyncMessage.WallClock.class);
-    assertThat(link.read(SyncTiming.ACK_TIMEOUT_NANOS)).isInstanceOf(SyncMessage.RoundEnd.class);
+    SyncMessage next = link.read(SyncTiming.ACK_TIMEOUT_NANOS);
+    while (next instanceof SyncMessage.Clock || next instanceof SyncMessage.WallClock) {
+      next = link.read(SyncTiming.ACK_TIMEOUT_NANOS);
+    }
+    assertThat(next).isInstanceOf(SyncMessage.RoundEnd.class);
     link.send(new SyncMessage.Ack(round.tableId(), round.upToScan()));
   }
 

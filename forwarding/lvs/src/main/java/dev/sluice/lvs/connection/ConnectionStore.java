@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * Gives connection sync, which copies connections between directors, access to the connection table
@@ -154,6 +155,16 @@ public interface ConnectionStore {
   default void tick() {}
 
   /**
+   * Returns the connections without those of other sites for which the table has no spare room. The
+   * caller inserts the result next, on the same thread. A table that evicts nothing, like that of
+   * IPVS, has room for all.
+   */
+  default List<SyncedConnection> admit(
+      List<SyncedConnection> connections, Predicate<SyncedConnection> ofOtherSite) {
+    return connections;
+  }
+
+  /**
    * Inserts connections of other directors into the table, and merges them with the entries that it
    * has (docs/development/merge.md). A half-open connection also creates its client's persistence
    * template, the entry that keeps a persistent client on its server. A server that is unknown here
@@ -237,6 +248,17 @@ public interface ConnectionStore {
     /** Creates a result without port conflicts and recycled entries. */
     public InsertResult(int inserted, int unknownService, int tableFull) {
       this(inserted, unknownService, tableFull, 0, 0);
+    }
+
+    /**
+     * Adds connections that were not passed to the table.
+     *
+     * @param skipped those that nobody will miss, which count as inserted
+     * @param lost those that count as having found no slot
+     */
+    public InsertResult plus(int skipped, int lost) {
+      return new InsertResult(
+          inserted + skipped, unknownService, tableFull + lost, portConflicts, recycled);
     }
   }
 }

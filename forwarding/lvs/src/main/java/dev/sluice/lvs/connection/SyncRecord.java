@@ -62,8 +62,16 @@ public final class SyncRecord {
 
   private final ByteBuffer bytes;
 
-  private SyncRecord(ByteBuffer bytes) {
+  /** The words that the signature covers. */
+  private final ByteBuffer signed;
+
+  private SyncRecord(ByteBuffer bytes, ByteBuffer signed) {
     this.bytes = bytes;
+    this.signed = signed.order(LITTLE_ENDIAN);
+  }
+
+  private SyncRecord(ByteBuffer full) {
+    this(full, full.slice(RecordLayout.Record.CHANNEL, full.limit() - RecordLayout.Record.CHANNEL));
   }
 
   /**
@@ -77,10 +85,18 @@ public final class SyncRecord {
       case SHORT_BYTES ->
           new SyncRecord(
               expand(bytes)
-                  .putLong(RecordLayout.Record.CONN_STAMP, bytes.getLong(ShortRecord.CONN_STAMP)));
+                  .putLong(RecordLayout.Record.CONN_STAMP, bytes.getLong(ShortRecord.CONN_STAMP)),
+              signedWordsOf(bytes));
       case SHORT_BYTES - STAMP_BYTES -> new SyncRecord(expand(bytes).limit(BYTES - STAMP_BYTES));
       default -> null;
     };
+  }
+
+  /** Leaves the filler 0, because the sender's device may have overwritten it. */
+  private static ByteBuffer signedWordsOf(ByteBuffer shortRecord) {
+    int from = ShortRecord.PROCESSOR;
+    return ByteBuffer.allocate(SHORT_BYTES / Long.BYTES * Long.BYTES)
+        .put(from - ShortRecord.OFFLOADED, shortRecord, from, SHORT_BYTES - from);
   }
 
   /**
@@ -139,7 +155,7 @@ public final class SyncRecord {
    * this check has passed.
    */
   public boolean isSignedBy(SipHashKey key) {
-    return SipHash.of(bytes, RecordLayout.Record.CHANNEL, bytes.limit(), key.first(), key.second())
+    return SipHash.of(signed, 0, signed.limit(), key.first(), key.second())
         == bytes.getLong(RecordLayout.Record.SIGNATURE);
   }
 

@@ -7,6 +7,7 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +35,30 @@ public record LocalSiteServers(
   }
 
   /**
+   * The servers that one site has in a pool.
+   *
+   * @param serving the number of those that count toward the site's quorum
+   */
+  public record Count(int serving, int total, boolean hasQuorum) {
+    static Count of(
+        Site.Tiers site, List<PoolMember> members, Set<RealKey> leaving, Set<RealKey> removed) {
+      int total = 0;
+      int serving = 0;
+      for (PoolMember m : members) {
+        if (site.owns(m.key().address()) && !removed.contains(m.key())) {
+          total++;
+          serving += servingWeight(m) > 0 && !leaving.contains(m.key()) ? 1 : 0;
+        }
+      }
+      return new Count(serving, total, serving >= site.quorum().of(total));
+    }
+  }
+
+  private static int servingWeight(PoolMember m) {
+    return m.isAlive() && !m.isWithdrawn() ? m.checkedWeight() : 0;
+  }
+
+  /**
    * Counts the local servers and decides whether to borrow. Returns null if the director belongs to
    * no site.
    *
@@ -45,16 +70,13 @@ public record LocalSiteServers(
     if (tiers == null) {
       return null;
     }
-    int total = 0;
-    int serving = 0;
+    Count own = Count.of(tiers, members, Set.of(), Set.of());
     long localWeight = 0;
     int remoteCount = 0;
     long remoteWeight = 0;
     for (PoolMember m : members) {
-      int serverWeight = m.isAlive() && !m.isWithdrawn() ? m.checkedWeight() : 0;
+      int serverWeight = servingWeight(m);
       if (tiers.owns(m.key().address())) {
-        total++;
-        serving += serverWeight > 0 ? 1 : 0;
         localWeight += serverWeight;
       } else if (!isIn(drained, m)) {
         remoteCount++;
@@ -65,15 +87,11 @@ public record LocalSiteServers(
     // reserve. They must therefore serve whenever the local weight alone is below that quorum.
     // Otherwise the service would count as up with too little weight serving.
     boolean tooFew =
-        serving < tiers.borrowBelow().of(total) || localWeight < config.pool().quorum();
+        own.serving < tiers.borrowBelow().of(own.total) || localWeight < config.pool().quorum();
     boolean needsDrained = localWeight + remoteWeight < Math.max(1, config.pool().quorum());
-    boolean borrowing = tooFew && (needsDrained ? total < members.size() : remoteCount > 0);
+    boolean borrowing = tooFew && (needsDrained ? own.total < members.size() : remoteCount > 0);
     return new LocalSiteServers(
-        serving,
-        total,
-        serving >= tiers.quorum().of(total),
-        borrowing,
-        needsDrained ? List.of() : drained);
+        own.serving, own.total, own.hasQuorum, borrowing, needsDrained ? List.of() : drained);
   }
 
   /** Returns, for each local server, whether it is alive and has a weight above 0. */

@@ -4,6 +4,7 @@ import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.service.AdminState;
 import dev.sluice.config.model.service.PoolPolicy;
 import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.Site;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.lvs.ServiceTable;
@@ -228,11 +229,7 @@ public final class ServicePool {
    * health.
    */
   public List<Real> configuredServers() {
-    var reals = new ArrayList<Real>(members.size());
-    for (PoolMember m : members) {
-      reals.add(DesiredServiceBuilder.toReal(m, m.config().weight()));
-    }
-    return reals;
+    return members.stream().map(m -> DesiredServiceBuilder.toReal(m, m.config().weight())).toList();
   }
 
   /**
@@ -249,6 +246,11 @@ public final class ServicePool {
    */
   public Map<RealKey, Boolean> localServingByServer() {
     return LocalSiteServers.serving(config, members);
+  }
+
+  /** Counts the servers that any site would have left if these were taken out or removed. */
+  public LocalSiteServers.Count count(Site.Tiers site, Set<RealKey> leaving, Set<RealKey> removed) {
+    return LocalSiteServers.Count.of(site, members, leaving, removed);
   }
 
   /** Returns the keys of all servers, alive or not, in the same order as {@link #status}. */

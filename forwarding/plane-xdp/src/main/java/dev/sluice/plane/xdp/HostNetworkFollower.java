@@ -79,7 +79,11 @@ final class HostNetworkFollower implements AutoCloseable {
 
   /** Reads changes of the kernel's IPsec policies, and returns whether there were any. */
   static boolean refreshIpsecPolicies(ServiceMapWriter tables) {
-    boolean changed = tables.ipsec().refresh();
+    return followIpsecPolicies(tables, tables.ipsec().refresh());
+  }
+
+  /** Writes the servers again if the policies have changed, and returns whether they have. */
+  static boolean followIpsecPolicies(ServiceMapWriter tables, boolean changed) {
     if (changed) {
       tables.onIpsecPoliciesChanged();
     }

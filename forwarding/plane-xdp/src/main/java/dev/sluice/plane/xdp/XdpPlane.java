@@ -7,7 +7,6 @@ import dev.sluice.linux.bpf.BpfException;
 import dev.sluice.linux.bpf.BpfProgram;
 import dev.sluice.linux.bpf.OnlineCpus;
 import dev.sluice.linux.bpf.TcxChain;
-import dev.sluice.linux.netlink.XfrmPolicyReader;
 import dev.sluice.linux.socket.TcpAckProbe;
 import dev.sluice.lvs.ConnectionAttempts;
 import dev.sluice.lvs.DataPlane;
@@ -200,8 +199,7 @@ public final class XdpPlane implements DataPlane {
     }
     // For an adopted plane, the constructor of ServiceMapWriter resolves the next hops of the
     // servers. The devices must be known by then, so they are set up first.
-    XfrmPolicyReader ipsecPolicies =
-        environment.attached ? network.openIpsecPolicies(opened) : null;
+    var ipsecPolicies = environment.attached ? network.openIpsecPolicies(opened) : null;
     tables = new ServiceMapWriter(maps, nextHops, trafficCounters, options, ipsecPolicies);
     firewall = new FirewallNatSupport(maps, tables);
     tables.onTimeoutsChanged();
@@ -552,6 +550,11 @@ public final class XdpPlane implements DataPlane {
   }
 
   @Override
+  public void leave() {
+    settings.leave();
+  }
+
+  @Override
   public void virtualMacOverdueAt(long nanos, boolean holdResets) {
     settings.virtualMacOverdueAt(nanos, holdResets);
   }
@@ -569,12 +572,12 @@ public final class XdpPlane implements DataPlane {
   }
 
   /**
-   * Returns whether full NAT has dropped a connection since the last call although its server had
-   * free local ports. That happens when other servers or local addresses occupy the slots of those
-   * ports in the shared port table.
+   * Returns whether, since the last call, a connection of another site has found no room, or a
+   * full-NAT connection has failed although its server had free local ports. That happens when
+   * other servers or local addresses occupy the slots of those ports in the shared port table.
    */
-  public boolean pollPortTableFull() {
-    return settings.pollPortTableFull();
+  public boolean pollNeedsRoom() {
+    return settings.pollPortTableFull() || sharedConnections.quota.pollRefused();
   }
 
   @Override
@@ -741,9 +744,7 @@ public final class XdpPlane implements DataPlane {
 
   /** Applies these IPsec policies as if the kernel had reported them, for tests. */
   void ipsecPolicies(IpsecPolicyMatcher rules) {
-    if (tables.ipsec().setRules(rules)) {
-      tables.onIpsecPoliciesChanged();
-    }
+    boolean _ = HostNetworkFollower.followIpsecPolicies(tables, tables.ipsec().setRules(rules));
   }
 
   private void refreshDevices() {

@@ -56,7 +56,7 @@ class FreePortTest {
         PacketSender sender = sender(rig)) {
       connect(rig, sender, size / 2 + size / 16);
       assertThat(rig.verdict(Verdict.NO_PORT)).isZero();
-      assertThat(rig.plane.pollPortTableFull()).isFalse();
+      assertThat(rig.plane.pollNeedsRoom()).isFalse();
     }
   }
 
@@ -82,10 +82,10 @@ class FreePortTest {
       assertThat(rig.plane.handshakes(Set.of(Rig.WEB)).get(Rig.WEB))
           .singleElement()
           .satisfies(h -> assertThat(h.noPortDrops()).isEqualTo(rig.verdict(Verdict.NO_PORT)));
-      assertThat(rig.plane.pollPortTableFull()).isFalse();
+      assertThat(rig.plane.pollNeedsRoom()).isFalse();
       connect(rig, sender, 5 * 1024); // its ticks have restored the range
-      assertThat(rig.plane.pollPortTableFull()).isTrue();
-      assertThat(rig.plane.pollPortTableFull()).isFalse();
+      assertThat(rig.plane.pollNeedsRoom()).isTrue();
+      assertThat(rig.plane.pollNeedsRoom()).isFalse();
     }
   }
 }

@@ -73,6 +73,7 @@ final class History {
   private @Nullable ClientEnd sender;
 
   private boolean senderOpens;
+  private int senderAcknowledges;
   private int busyPorts;
   private boolean disturbed = true;
   private long calmSince;
@@ -230,6 +231,10 @@ final class History {
   private void send(HistoryDirector to, Segment in) {
     sender = in.to().equals(VIP) ? new ClientEnd(in.from(), in.port()) : null;
     senderOpens = in.flags() == Frame.SYN;
+    senderAcknowledges = (int) in.acknowledges();
+    if (in.flags() == (Frame.SYN | Frame.ACK)) {
+      onSynAck(in);
+    }
     boolean passed = to.receive(in.packet(), () -> describe(in), setup.hook);
     sender = null;
     boolean own = List.of(VIP, LOCAL_ADDRESS, to.host.address).contains(in.to());
@@ -239,7 +244,22 @@ final class History {
       if (c != null) {
         c.serverResetAt = Math.min(c.serverResetAt, time.now());
       }
+      // A closed entry yields its slot to a peer's open connection, and no report says so.
+      if (c != null && c.closedAt < time.now() && ModelTcp.has(in, Frame.FIN)) {
+        judge.events.onPortConflict(c.clientEnd(), c.clientEnd());
+      }
       deliver(ModelTcp.resetFor(in), 0);
+    }
+  }
+
+  private void onSynAck(Segment in) {
+    ClientEnd client =
+        portUsers.getOrDefault(
+            List.of(in.to(), in.toPort(), in.from(), in.port()),
+            new ClientEnd(in.to(), in.toPort()));
+    ModelConnection c = connection(client, in.port());
+    if (c != null) {
+      c.lastSynAckAt = time.now();
     }
   }
 
@@ -292,11 +312,11 @@ final class History {
         onSyn(s, sender);
       }
       ModelConnection c = connection(sender, s.toPort());
+      if (c != null && s.flags() == Frame.SYN) {
+        c.scheduledAt.putIfAbsent(serverOf(s, server), time.now());
+      }
       // A closed copy goes without its port if the slot is taken, and no report says so.
-      if (c != null
-          && c.closedAt < time.now()
-          && setup.method == ForwardingMethod.FULLNAT
-          && !portUsers.containsKey(List.of(s.from(), s.port(), s.to(), s.toPort()))) {
+      if (c != null && c.closedAt < time.now() && hasLostItsPort(s)) {
         judge.events.onPortConflict(c.clientEnd(), c.clientEnd());
       }
       if (c != null && c.establishedAt < time.now() && ModelTcp.has(s, Frame.ACK)) {
@@ -312,6 +332,15 @@ final class History {
     } else {
       throw new AssertionError(from + " has sent IP protocol " + ip[9]);
     }
+  }
+
+  /** With NAT, the port only holds the SYN proxy's offsets. */
+  private boolean hasLostItsPort(Segment s) {
+    return setup.method == ForwardingMethod.FULLNAT
+        ? !portUsers.containsKey(List.of(s.from(), s.port(), s.to(), s.toPort()))
+        : proxied.contains(sender)
+            && ModelTcp.has(s, Frame.FIN)
+            && (int) s.acknowledges() == senderAcknowledges;
   }
 
   private void onSyn(Segment syn, ClientEnd client) {
@@ -365,8 +394,12 @@ final class History {
     if (segment.to().startsWith(CLIENT_NETWORK)) {
       toClient(segment);
     } else {
-      toServer(segment.to().equals(VIP) ? mac : Rig.ip(segment.to()).getAddress()[3], segment);
+      toServer(serverOf(segment, mac), segment);
     }
+  }
+
+  private static int serverOf(Segment segment, int mac) {
+    return segment.to().equals(VIP) ? mac : Rig.ip(segment.to()).getAddress()[3];
   }
 
   private void sendRecord(HistoryDirector to, byte[] payload) {

@@ -80,7 +80,7 @@ final class HistoryDaemon implements SyncLinkEnvironment {
 
   void start() {
     updateScope();
-    director.configureRecords(List.of(), 0);
+    director.configureRecords(List.of());
     connect();
     repeat(100 * MILLI, () -> Objects.requireNonNull(inbound).tick());
     repeat(SECOND, this::tick);
@@ -196,7 +196,7 @@ final class HistoryDaemon implements SyncLinkEnvironment {
       if (rejects && !expired && !c.state().isTemplate() && director.entryFor(c).isEmpty()) {
         history.judge.onRejectedCopy(
             director, History.endOf(c), result.inserted() < connections.size());
-      } else if (isRejectedHandshake(c)) {
+      } else if (history.judge.excuseConflict(director) != null && isRejectedHandshake(c)) {
         history.judge.onRejectedCopy(director, History.endOf(c), false);
       }
     }
@@ -207,7 +207,6 @@ final class HistoryDaemon implements SyncLinkEnvironment {
   private boolean isRejectedHandshake(SyncedConnection c) {
     return c.state().isHandshake()
         && c.detail() instanceof SyncedConnection.LocalPort
-        && history.judge.excuseConflict(director) != null
         && director.entryFor(c).isEmpty();
   }
 
@@ -216,10 +215,15 @@ final class HistoryDaemon implements SyncLinkEnvironment {
     peer.records.key(RecordRig.KEY);
     var recipient =
         new PlaneSyncSettings.Recipient(
-            peer.address(), address(), History.SYNC_PORT, request.channel(), 0, RecordRig.KEY);
+            peer.address(),
+            address(),
+            History.SYNC_PORT,
+            request.channel(),
+            director.clockOffset(peer.startedAt),
+            RecordRig.KEY);
     if (recordChannel != request.channel()) {
       recordChannel = request.channel();
-      director.configureRecords(List.of(recipient), peer.startedAt);
+      director.configureRecords(List.of(recipient));
     }
   }
 
@@ -236,10 +240,8 @@ final class HistoryDaemon implements SyncLinkEnvironment {
     for (Datagram datagram : socket) {
       ByteBuffer bytes = ByteBuffer.wrap(datagram.payload);
       SyncRecord record = Objects.requireNonNull(SyncRecord.of(bytes));
-      // The record has a reading of the real clock, which is a few microseconds late.
-      long now = startedAt + record.nanos() + time.now() - datagram.sentAt;
       SyncedConnection c =
-          SyncRecord.channelOf(bytes) == records.id() ? records.accept(record, now) : null;
+          SyncRecord.channelOf(bytes) == records.id() ? records.accept(record, nanos()) : null;
       if (c != null) {
         sentAt.add(datagram.sentAt);
         accepted.add(c);
@@ -253,8 +255,14 @@ final class HistoryDaemon implements SyncLinkEnvironment {
       SyncedConnection c = accepted.get(i);
       time.note(() -> director + " gets the record " + describe(c));
       director.onMessage(c);
-      if (!isRejectedHandshake(c)) {
-        history.judge.events.onRecord(History.endOf(c), sentAt.get(i), c.stamp(), director.life());
+      long at = sentAt.get(i);
+      // A record that comes after the takeover may find its slot given to a new client.
+      boolean mayConflict =
+          history.judge.excuseConflict(director) != null
+              || (director.isMaster()
+                  && history.judge.events.cutOffs.stream().anyMatch(m -> m.at() > at));
+      if (!mayConflict || !isRejectedHandshake(c)) {
+        history.judge.events.onRecord(History.endOf(c), at, c.stamp(), director.life());
       }
     }
   }

@@ -27,6 +27,9 @@ final class HistoryDirector {
   private static final PlaneSpec CLUSTER =
       new PlaneSpec(List.of(), 0, 0, 0, false, false, List.of(), List.of(), List.of(), true);
 
+  /** When each history begins. The SYN proxy's cookies depend on that. */
+  private static final long WALL_CLOCK = 1_799_444_100 * SECOND;
+
   final HistoryHost host;
   @Nullable HistoryDaemon daemon;
 
@@ -47,7 +50,6 @@ final class HistoryDirector {
   private @Nullable HistoryDaemon lastDaemon;
   private @Nullable DetachedPlane plane;
   private double bootedBefore;
-  private long recipientStartedAt;
   private boolean master;
   private int boots;
 
@@ -121,8 +123,8 @@ final class HistoryDirector {
     current.setClock(bootedBefore + (double) time.now() / SECOND);
     SharedMemory.putLong(
         current.maps().syncRecordConfig,
-        Layout.SyncState.RECIPIENT + Layout.SyncRecipient.CLOCK,
-        time.now() - recipientStartedAt - System.nanoTime());
+        Layout.SyncState.COOKIE_CLOCK,
+        WALL_CLOCK + time.now() - System.nanoTime());
     return current;
   }
 
@@ -149,8 +151,12 @@ final class HistoryDirector {
     }
   }
 
-  void configureRecords(List<PlaneSyncSettings.Recipient> recipients, long startedAt) {
-    recipientStartedAt = startedAt;
+  /** Returns what converts the plane's clock to one that began at this time of the history. */
+  long clockOffset(long startedAt) {
+    return -Math.round(bootedBefore * SECOND) - startedAt;
+  }
+
+  void configureRecords(List<PlaneSyncSettings.Recipient> recipients) {
     history.judge.events.onRecipient(life(), recipients.isEmpty() ? "" : peer().life());
     host.enter();
     plane().configureSyncRecords(new PlaneSyncSettings(true, recipients, RecordRig.COOKIE_KEYS));

@@ -11,12 +11,12 @@ import dev.sluice.plane.xdp.HistoryPast.Move;
 import dev.sluice.plane.xdp.HistoryPast.Period;
 import dev.sluice.plane.xdp.ModelConnection.Ending;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -49,7 +49,9 @@ final class HistoryJudge {
     /** The SYN went to one director, and its retransmission to the other, which had no record. */
     HANDSHAKE_AT_BOTH_DIRECTORS,
     /** Connections from one client port to several ports of a service share their entry. */
-    ENTRY_SHARED_BY_MANY_PORTS
+    ENTRY_SHARED_BY_MANY_PORTS,
+    /** A repeated SYN or SYN-ACK was taken for a new connection, whose entry then lacks a FIN. */
+    FIN_BESIDE_A_REPEATED_HANDSHAKE
   }
 
   final List<String> findings = new ArrayList<>();
@@ -80,6 +82,10 @@ final class HistoryJudge {
 
   void onOpened(ModelConnection connection) {
     connections.add(connection);
+  }
+
+  Optional<ModelConnection> lastConnection(ClientEnd port) {
+    return connections.reversed().stream().filter(c -> c.clientEnd().equals(port)).findFirst();
   }
 
   private void report(String finding, @Nullable Excuse excuse) {
@@ -324,16 +330,10 @@ final class HistoryJudge {
     for (ModelConnection c :
         connections.stream()
             .filter(c -> c.server != 0)
-            .sorted(Comparator.comparingLong(c -> c.establishedAt))
+            .sorted(
+                Comparator.comparing(c -> c.scheduledAt.getOrDefault(c.server, c.establishedAt)))
             .toList()) {
-      ModelConnection before = previous.get(c.client);
-      // A handshake that has stayed with a drained server says nothing about the client's session.
-      if (before != null
-          && Collections.min(c.openers.values()) < Collections.min(before.openers.values())
-          && events.wasDrained(c.server, c.openedAt, c.establishedAt)) {
-        continue;
-      }
-      previous.put(c.client, c);
+      ModelConnection before = previous.put(c.client, c);
       if (before != null && before.server != c.server) {
         report(
             "other server: %s went to %d instead of %d".formatted(c, c.server, before.server),
@@ -463,17 +463,13 @@ final class HistoryJudge {
     lastByPort.forEach((client, c) -> {
       Connection entry = byClient.get(client);
       boolean established = entry != null && entry.state().equals("ESTABLISHED");
-      // The response to a repeated SYN can follow the client's FIN, and then reopens the entry.
       boolean halfClosed =
-          seesReplies
-              && c.establishedAt - c.openedAt < EventQueue.SECOND
-              && entry != null
-              && Set.of("FIN_WAIT", "CLOSE_WAIT").contains(entry.state());
+          seesReplies && entry != null && Set.of("FIN_WAIT", "CLOSE_WAIT").contains(entry.state());
       boolean atServer = entry != null && serverOf(entry) == c.server;
       if (c.failure == null && c.ending == Ending.STAYS_OPEN && !(established && atServer)) {
         report(
             "unknown: %s is open, but not at %s".formatted(c, director),
-            (atServer || entry == null) && sharesEntry(c)
+            (atServer || entry == null) && sharesEntry(c, c.openedAt)
                 ? Excuse.ENTRY_SHARED_BY_MANY_PORTS
                 : null);
       } else if (c.failure == null && c.ending != Ending.STAYS_OPEN && established) {
@@ -482,11 +478,18 @@ final class HistoryJudge {
       } else if (c.failure == null && c.ending != Ending.STAYS_OPEN && halfClosed) {
         report(
             "half closed: %s has ended, but not at %s".formatted(c, director),
-            hasLostLastFin(c, director)
-                ? Excuse.ENTRY_OF_A_CUT_OFF_DIRECTOR
-                : excuseStale(c, director));
+            excuseHalfClosed(c, director));
       }
     });
+  }
+
+  private @Nullable Excuse excuseHalfClosed(ModelConnection c, HistoryDirector director) {
+    if (hasLostLastFin(c, director)) {
+      return Excuse.ENTRY_OF_A_CUT_OFF_DIRECTOR;
+    }
+    return c.establishedAt - c.openedAt >= EventQueue.SECOND
+        ? Excuse.FIN_BESIDE_A_REPEATED_HANDSHAKE
+        : excuseStale(c, director);
   }
 
   private boolean hasLostLastFin(ModelConnection c, HistoryDirector director) {
@@ -501,6 +504,10 @@ final class HistoryJudge {
         .anyMatch(m ->
             isUnprotected(c, m) || (lacksCopy(c, m) && events.missesLastRecord(c, m.plane())))) {
       return Excuse.LOST_RECORD_BEFORE_A_CRASH;
+    } else if (c.lastSynAckAt >= c.closedAt) {
+      return Excuse.FIN_BESIDE_A_REPEATED_HANDSHAKE;
+    } else if (events.hadConflictInSplit(c.clientEnd(), new Period(c.openedAt, time.now()))) {
+      return Excuse.PORT_AT_BOTH_MASTERS;
     }
     return sharesEntry(c) ? Excuse.ENTRY_SHARED_BY_MANY_PORTS : null;
   }

@@ -32,6 +32,7 @@ final class HistoryLink {
   private final Pipe toSender = new Pipe(this::onRequest);
   private final Pipe toReceiver = new Pipe(this::onResponse);
   private @Nullable SendingLink sender;
+  private @Nullable HistoryRound round;
   private long heardAt;
   private long roundScannedAt;
   private boolean closed;
@@ -133,6 +134,13 @@ final class HistoryLink {
           // An entry that a resize has moved since the scan is left to the next round.
           roundScannedAt =
               from.director.rehashedAt < scan.atNanos() ? scan.atNanos() : roundScannedAt;
+          round =
+              history.setup.searchesLocalPorts()
+                      && from.director.isMaster()
+                      && to.runs()
+                      && roundScannedAt == time.now()
+                  ? HistoryRound.begin(from.director, history.judge)
+                  : null;
           link.respond(scan);
         }
         while (link.isSending()) {
@@ -146,6 +154,9 @@ final class HistoryLink {
     heardAt = time.now();
     if (message instanceof SyncMessage.RoundEnd) {
       to.director.copiedUpTo = roundScannedAt;
+      if (round != null) {
+        round.end();
+      }
       SyncMessage request = to.records.onRoundEnd(receiver.incarnationId(), true, to.nanos());
       if (request != null) {
         toSender.write(request);

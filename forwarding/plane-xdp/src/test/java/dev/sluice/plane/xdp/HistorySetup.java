@@ -99,6 +99,11 @@ final class HistorySetup {
     return features.synProxy().equals(SynProxy.ON);
   }
 
+  /** Connection sync then has to search for local ports, and postpones some entries. */
+  boolean searchesLocalPorts() {
+    return usesNewPorts && has(Trait.MANY_PORTS) && method == ForwardingMethod.FULLNAT;
+  }
+
   VirtualServer.Key service() {
     return has(Trait.MANY_PORTS) ? ALL_PORTS : Rig.WEB;
   }

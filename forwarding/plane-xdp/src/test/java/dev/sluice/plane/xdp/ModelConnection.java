@@ -45,6 +45,9 @@ final class ModelConnection {
   /** When a director's kernel got a segment of the server, and so reset it. */
   long serverResetAt = Long.MAX_VALUE;
 
+  /** When a director last got a SYN-ACK of the server. */
+  long lastSynAckAt;
+
   /** The time of the last segment that names the client's port. */
   long lastSentAt;
 
@@ -52,6 +55,9 @@ final class ModelConnection {
   final Map<String, Long> openers = new HashMap<>();
 
   final Map<String, Long> firstSegments = new HashMap<>();
+
+  /** When a director first sent the SYN to each server. The SYN proxy awaits its cookie before. */
+  final Map<Integer, Long> scheduledAt = new HashMap<>();
 
   @Nullable String failure;
 

@@ -215,6 +215,37 @@ class ReconnectInHandoverTest {
     });
   }
 
+  /** By its time, a late copy of the first connection could replace the second. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void withoutStampsAPortThatWasJustInUseWaitsForASecond(boolean stamps) {
+    run(r -> {
+      if (!stamps) {
+        r.sendWithoutStamps();
+      }
+      Connection first = connect(r);
+      byte[] _ = r.forward(r.master, first.serverFin);
+      byte[] _ = r.forward(r.master, first.clientFin);
+      r.copyTable();
+      assertThat(r.send(r.backup, nextSyn(80)).forwarded(hook)).isEqualTo(stamps);
+
+      setClocks(r, 1.0);
+      assertThat(r.send(r.backup, nextSyn(80)).forwarded(hook)).isTrue();
+    });
+  }
+
+  @Test
+  void withoutStampsASegmentWaitsOnlyWhileRecordsArrive() {
+    run(r -> {
+      r.sendWithoutStamps();
+      Connection first = connect(r);
+      assertThat(r.send(r.backup, first.clientFin).forwarded(hook)).isFalse();
+
+      setClocks(r, 0.2);
+      assertThat(r.send(r.backup, first.clientFin).forwarded(hook)).isTrue();
+    });
+  }
+
   /** The backup has only the record of the first connection, whose local port the second keeps. */
   @Test
   void theEndOfAConnectionDoesNotReplaceTheNextHandshake() {

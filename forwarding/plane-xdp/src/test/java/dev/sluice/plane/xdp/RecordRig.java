@@ -20,6 +20,7 @@ import dev.sluice.plane.xdp.Rig.Hook;
 import dev.sluice.plane.xdp.Rig.Outcome;
 import dev.sluice.plane.xdp.layout.DeviceTable;
 import dev.sluice.plane.xdp.layout.Layout;
+import dev.sluice.plane.xdp.layout.SharedMemory;
 import dev.sluice.plane.xdp.maps.PlanePrograms.Part;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -210,6 +211,8 @@ final class RecordRig implements AutoCloseable {
       }
       probe = record.kind();
       if (probe != Kind.CONNECTION) {
+        assertThat(record.nanos())
+            .isEqualTo(SharedMemory.getLong(master.plane.maps().config, Layout.Config.CLOCK_NANOS));
         return found;
       }
       packetBytes = ip.length;
@@ -242,8 +245,18 @@ final class RecordRig implements AutoCloseable {
     SyncRecord record = requireNonNull(SyncRecord.of(bytes.position(udp + 8)));
     assertThat(SyncRecord.channelOf(bytes)).isEqualTo(channel);
     assertThat(record.isSignedBy(KEY)).isTrue();
-    assertThat(System.nanoTime() - record.nanos()).isBetween(0L, 60_000_000_000L);
+    assertThatEveryFieldIsSigned(bytes.slice());
     return record;
+  }
+
+  private static void assertThatEveryFieldIsSigned(ByteBuffer payload) {
+    boolean isShort = payload.limit() <= Layout.ShortRecord.SIZE;
+    int first = isShort ? Layout.ShortRecord.PROCESSOR : Layout.Record.CHANNEL;
+    for (int at = first; at < payload.limit(); at++) {
+      ByteBuffer changed = ByteBuffer.allocate(payload.limit()).put(0, payload, 0, payload.limit());
+      changed.put(at, (byte) ~payload.get(at));
+      assertThat(requireNonNull(SyncRecord.of(changed)).isSignedBy(KEY)).isFalse();
+    }
   }
 
   @Override

@@ -607,6 +607,13 @@ class RecordsTest {
           }
           assertThat(r.records()).hasSize(1);
         }
+        // On a busy director, other connections overwrite the hints.
+        r.master
+            .plane
+            .maps()
+            .syncRecordConfig
+            .asSlice(Layout.SyncState.SERVER_PORT_HINT)
+            .fill((byte) 0);
         long look = store.scan();
         List<SyncedConnection> copies =
             store.readChanges(before, 0).connections().stream()

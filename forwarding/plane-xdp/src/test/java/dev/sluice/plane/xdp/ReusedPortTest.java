@@ -186,6 +186,26 @@ class ReusedPortTest {
   }
 
   @Test
+  void aSilentPortWaitsWhileTheTableIsReplaced() {
+    run((r, d) -> {
+      d.serve(DR);
+      r.backup.plane.setSysctls(IpvsSysctls.of(cluster()));
+      Flow ended = d.open(r.backup, 4000, 100);
+      d.send(r.backup, ended.request(FIN | ACK));
+      r.setClocks(1003);
+      MemorySegment config = r.backup.plane.maps().config;
+      int knobs = config.get(JAVA_INT, Layout.Config.KNOBS);
+      config.set(JAVA_INT, Layout.Config.KNOBS, knobs | Layout.KNOB_MIGRATING);
+
+      // The previous plane may have sent a SYN from this port to the other server.
+      assertThat(r.send(r.backup, ended.request(ACK)).forwarded(hook)).isFalse();
+
+      config.set(JAVA_INT, Layout.Config.KNOBS, knobs);
+      assertThat(r.send(r.backup, ended.request(ACK)).forwarded(hook)).isTrue();
+    });
+  }
+
+  @Test
   void aClientWithoutATemplateWaitsWhileTheTableIsReplaced() {
     run((r, d) -> {
       d.serve(DR, 80, d.sticky(), 0);

@@ -6,7 +6,9 @@ import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.forwarding.Tunnel;
+import dev.sluice.config.model.service.AdminState;
 import dev.sluice.config.model.service.RealServer;
+import dev.sluice.config.model.service.Site;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.diagnose.symptom.HiddenVipRemedy;
 import dev.sluice.diagnose.symptom.ServerProbeResult.Direct;
@@ -19,6 +21,8 @@ import dev.sluice.linux.Wording;
 import dev.sluice.linux.thread.BackgroundPoll;
 import dev.sluice.lvs.pool.PoolStatus;
 import dev.sluice.lvs.pool.ServicePool;
+import dev.sluice.lvs.symptom.DeadTunnel;
+import dev.sluice.lvs.symptom.ServerWithoutVip;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -35,12 +39,13 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Periodically probes the reserve servers that this director reaches through a tunnel, and reports
- * a problem if they do not accept the VIP. A reserve server belongs to another site, and gets this
- * site's clients only when this site has to borrow servers. A broken tunnel would therefore
- * otherwise show only in an emergency.
+ * Periodically probes the servers of other sites that this director reaches through a tunnel, and
+ * reports a problem if they do not accept the VIP. Such a server gets packets from here only when
+ * this site borrows it, or takes over its connections. A broken tunnel would therefore otherwise
+ * show only in an emergency.
  *
  * <p>{@link ServiceDiagnostics} calls this class on the core thread. Each round of probes runs
  * {@link TunnelProbe} on a thread of its own.
@@ -59,6 +64,7 @@ final class ReserveTunnelWatch {
   private static final int FAILED_ROUNDS_FOR_PROBLEM = 2;
 
   private static final int MAX_TARGETS_PER_ROUND = 128;
+  private static final int MAX_FORMER_TARGETS = 4096;
   private static final int MAX_NAMED_SERVERS = 3;
 
   private record Failure(Direct result, int rounds) {}
@@ -67,6 +73,10 @@ final class ReserveTunnelWatch {
   private final Executor core;
   private final Function<List<Target>, Map<Target, Direct>> probe;
   private final Map<Target, Failure> failures = new HashMap<>();
+
+  /** Outlives the targets, because a failed check takes a server out only for a while. */
+  private final Set<Target> answered = new HashSet<>();
+
   private Set<Target> targets = Set.of();
   private boolean hasNewTargets;
 
@@ -88,22 +98,25 @@ final class ReserveTunnelWatch {
   }
 
   /**
-   * Returns the servers to probe: the healthy reserve servers behind a tunnel, for TCP services
-   * with one address and port.
+   * Returns the servers to probe: the healthy servers of other sites behind a tunnel, for TCP
+   * services with one address and port. A drained server is among them, because it keeps its
+   * connections. A server in maintenance has no checks, and may be switched off.
    */
   static Set<Target> targets(DirectorView view) {
     Set<Target> all = new HashSet<>();
-    for (ServicePool pool :
-        view.configuration().site() == null ? List.<ServicePool>of() : view.pools()) {
+    Site site = view.configuration().site();
+    if (site == null) {
+      return all;
+    }
+    for (ServicePool pool : view.pools()) {
       List<RealServer> servers = pool.config().realServers();
+      if (servers.stream().noneMatch(server -> isBehindTunnel(server, site))) {
+        continue;
+      }
       List<PoolStatus.Real> states = pool.status().reals();
       for (int i = 0; i < states.size(); i++) {
-        PoolStatus.Real state = states.get(i);
         RealServer server = servers.get(i);
-        if (!state.reserve()
-            || state.method() != ForwardingMethod.TUN
-            || !state.alive()
-            || server.admin() != null) {
+        if (!isBehindTunnel(server, site) || !states.get(i).alive()) {
           continue;
         }
         for (VirtualServer.Key key : view.members(pool.key())) {
@@ -123,17 +136,31 @@ final class ReserveTunnelWatch {
     return all;
   }
 
+  private static boolean isBehindTunnel(RealServer server, Site site) {
+    return server.forwarding().method() == ForwardingMethod.TUN
+        && (server.admin() == null || server.admin() == AdminState.DRAIN)
+        && !site.tiers().owns(server.address());
+  }
+
   /** Replaces the set of servers to probe. */
   void setTargets(Set<Target> next) {
     hasNewTargets |= !targets.containsAll(next);
     targets = next;
     failures.keySet().retainAll(next);
+    if (answered.size() > next.size() + MAX_FORMER_TARGETS) {
+      answered.retainAll(next);
+    }
+  }
+
+  /** Returns whether it is time for a round of probes. */
+  boolean isDue(long now) {
+    poll.setInterval(failures.isEmpty() && !hasNewTargets ? INTERVAL_NANOS : RETRY_NANOS);
+    return poll.isDue(now);
   }
 
   /** Starts a round of probes if one is due. */
   void tick(long now) {
-    poll.setInterval(failures.isEmpty() && !hasNewTargets ? INTERVAL_NANOS : RETRY_NANOS);
-    if (targets.isEmpty() || !poll.isDue(now)) {
+    if (targets.isEmpty() || !isDue(now)) {
       return;
     }
     List<Target> round = new ArrayList<>(targets);
@@ -153,6 +180,9 @@ final class ReserveTunnelWatch {
 
   private void onResults(Map<Target, Direct> results) {
     results.forEach((target, result) -> {
+      if (result == Direct.ANSWERS) {
+        answered.add(target);
+      }
       if (result == Direct.ANSWERS || !targets.contains(target)) {
         failures.remove(target);
       } else {
@@ -162,12 +192,31 @@ final class ReserveTunnelWatch {
     });
   }
 
+  private Stream<Map.Entry<Target, Failure>> lastingFailures() {
+    return failures.entrySet().stream()
+        .filter(entry -> entry.getValue().rounds() >= FAILED_ROUNDS_FOR_PROBLEM)
+        .sorted(Comparator.comparing(entry -> Addresses.text(entry.getKey().server())));
+  }
+
+  private static VirtualServer.Key keyOf(InetSocketAddress service) {
+    return new VirtualServer.Key(service.getAddress(), service.getPort(), Protocol.TCP);
+  }
+
+  /** Returns the tunnels that keep failing the probe. */
+  List<DeadTunnel> dead() {
+    return lastingFailures()
+        .map(entry ->
+            new DeadTunnel(
+                new ServerWithoutVip(keyOf(entry.getKey().service()), entry.getKey().server()),
+                answered.contains(entry.getKey()),
+                entry.getValue().result() != Direct.SILENT))
+        .toList();
+  }
+
   /** Returns one problem for each service whose servers keep failing the probe. */
   List<Problem> problems(Function<VirtualServer.Key, String> label) {
     Map<InetSocketAddress, List<Map.Entry<Target, Failure>>> byService =
-        failures.entrySet().stream()
-            .filter(entry -> entry.getValue().rounds() >= FAILED_ROUNDS_FOR_PROBLEM)
-            .sorted(Comparator.comparing(entry -> Addresses.text(entry.getKey().server())))
+        lastingFailures()
             .collect(
                 Collectors.groupingBy(
                     entry -> entry.getKey().service(), LinkedHashMap::new, Collectors.toList()));
@@ -180,7 +229,7 @@ final class ReserveTunnelWatch {
               .filter(entry -> entry.getValue().result() == result)
               .map(Map.Entry::getKey)
               .toList();
-      var key = new VirtualServer.Key(service.getAddress(), service.getPort(), Protocol.TCP);
+      VirtualServer.Key key = keyOf(service);
       all.add(problem(key, label.apply(key), alike, result));
     });
     return all;
@@ -192,7 +241,7 @@ final class ReserveTunnelWatch {
     String named = Wording.abbreviate(servers, MAX_NAMED_SERVERS);
     String vip = Addresses.text(service.address());
     String summary =
-        "%s: a connection to the VIP through the tunnel to %s (in reserve) %s, although the health check passes; clients would fail there if this site had to borrow servers"
+        "%s: a connection to the VIP through the tunnel to %s (in another site) %s, although the health check passes; clients fail there if this site borrows the server, or takes over its connections"
             .formatted(label, named, result == Direct.SILENT ? "gets no reply" : "is refused");
     return ProblemCode.RESERVE_SERVER_UNUSABLE.of(
         Subject.of(Subject.Kind.SERVICE, service.toString()),

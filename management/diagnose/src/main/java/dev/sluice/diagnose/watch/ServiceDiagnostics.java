@@ -41,9 +41,9 @@ import org.jspecify.annotations.Nullable;
  * detectors examine the data plane's counters, the links, the host's settings and the adverts that
  * VRRP drops.
  *
- * <p>Some findings also go to the director, which acts on them: host faults, and servers that send
- * packets back in a loop or do not accept the VIP. The daemon calls {@link #tick} once a second.
- * All methods run on the core thread; blocking probes run on background threads.
+ * <p>Some findings also go to the director, which acts on them: host faults, dead tunnels, and
+ * servers that send packets back in a loop or do not accept the VIP. The daemon calls {@link #tick}
+ * once a second. All methods run on the core thread; blocking probes run on background threads.
  */
 public final class ServiceDiagnostics {
   private final DirectorView view;
@@ -62,6 +62,7 @@ public final class ServiceDiagnostics {
   private final LinkProbeScheduler links;
   private final ReserveTunnelWatch tunnels;
   private ServiceTable tunnelsTable = ServiceTable.empty();
+  private DirectorInput.TunnelsProbed reportedTunnels = new DirectorInput.TunnelsProbed(List.of());
   private final ConnectionTableWatch table;
   private final LocalPortShortageWatch localPorts;
   private Map<String, Symptom.AddressTaken> claims = Map.of();
@@ -160,11 +161,17 @@ public final class ServiceDiagnostics {
 
   @SuppressWarnings("ReferenceEquality") // comparing ten thousand services would take longer
   private void probeTunnels(long now) {
-    if (view.activeTable() != tunnelsTable) {
+    // The table does not show whether a drained server passes its checks.
+    if (view.activeTable() != tunnelsTable || tunnels.isDue(now)) {
       tunnelsTable = view.activeTable();
       tunnels.setTargets(ReserveTunnelWatch.targets(view));
     }
     tunnels.tick(now);
+    var probed = new DirectorInput.TunnelsProbed(tunnels.dead());
+    if (!probed.equals(reportedTunnels)) {
+      reportedTunnels = probed;
+      director.accept(probed);
+    }
   }
 
   /**

@@ -7,6 +7,7 @@ import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.diagnose.watch.ConnectionOutcomeMeter;
 import dev.sluice.sync.ConnectionAttemptCounts;
 import dev.sluice.sync.PeerConnectionAttempts;
+import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -94,6 +95,30 @@ public final class ClusterClientRates {
       PeerConnectionAttempts peer, VirtualServer.Key service) {
     ConnectionAttemptCounts counts = peer.counts();
     return counts == null ? null : counts.services().get(service);
+  }
+
+  /** Returns this director's attempts of the last 5 seconds, in all services. */
+  ClientCounts local() {
+    return meter.services().stream()
+        .map(service -> meter.recent(service, ClientRates.SECONDS))
+        .reduce(ClientCounts.NONE, ClientCounts::plus);
+  }
+
+  /** Returns the same sum for each peer that has sent its counts, by the peer's address. */
+  Map<InetAddress, ClientCounts> ofPeers() {
+    Map<InetAddress, ClientCounts> sums = new HashMap<>();
+    for (PeerConnectionAttempts peer : peers) {
+      ConnectionAttemptCounts counts = peer.counts();
+      if (counts != null) {
+        sums.put(
+            peer.peer().address(),
+            counts.services().values().stream()
+                .filter(row -> row.size() >= COMPONENTS)
+                .map(row -> decode(row, 0))
+                .reduce(ClientCounts.NONE, ClientCounts::plus));
+      }
+    }
+    return sums;
   }
 
   /** Returns a sentence for each peer whose attempts are missing from the rates. */

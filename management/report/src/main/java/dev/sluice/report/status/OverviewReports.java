@@ -100,7 +100,8 @@ public record OverviewReports(
         status.site(),
         sharesChanges,
         ProblemListSorter.fold(status.problems()).stream().limit(MAX_WARNINGS).toList(),
-        readings.peersMissingFromRates());
+        readings.peersMissingFromRates(),
+        status.cluster());
   }
 
   private List<Overview.Director> directors() {

@@ -1,6 +1,7 @@
 package dev.sluice.report.status;
 
 import dev.sluice.api.PagedList;
+import dev.sluice.api.status.ClusterReport;
 import dev.sluice.api.status.ServerCondition;
 import dev.sluice.api.status.ServiceCondition;
 import dev.sluice.api.status.StatusReport;
@@ -257,6 +258,11 @@ public final class ServiceSnapshotPager {
   /** Returns a sentence for each director whose attempts are missing from the services' rates. */
   List<String> peersMissingFromRates() {
     return traffic.missingPeerMessages();
+  }
+
+  /** Returns the table of all directors, or null without peers. Call it on the core thread. */
+  @Nullable ClusterReport cluster() {
+    return ClusterReports.of(services.view(), traffic);
   }
 
   /** Returns whether a service's key, written as text, equals this string exactly. */

@@ -163,7 +163,8 @@ public final class StatusReports {
         problems,
         services.view().revisions().own().number(),
         services.view().overrides().blocks().size(),
-        "".equals(name) ? List.of() : readings.peersMissingFromRates());
+        "".equals(name) ? List.of() : readings.peersMissingFromRates(),
+        readings.cluster());
   }
 
   /**

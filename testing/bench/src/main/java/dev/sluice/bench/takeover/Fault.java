@@ -167,4 +167,9 @@ record Fault(String name, String title, Predicate<FaultSetup> fits, Consumer<Inj
   boolean mustMoveNothing() {
     return STAY.contains(this);
   }
+
+  /** Returns whether every director's health checks may mark the servers as down. */
+  boolean takesAllServersDown() {
+    return List.of("dead-servers", "overload", "all-servers").contains(name);
+  }
 }

@@ -109,11 +109,20 @@ final class FaultPlayer {
     lab.lab().await("the requests to end", () -> loop.call(after::isComplete));
     note(calm.isPresent() ? "the lab is as before" : "the lab has not returned");
     return new Run(
-        phase(during, atRepair.since(before)),
+        phase(during, moves(fault, before, atRepair)),
         outage,
         lab.describe(atRepair),
-        phase(after, lab.moves().since(atRepair)),
+        phase(after, moves(fault, atRepair, lab.moves())),
         calm.isPresent() ? calm.getAsLong() - repairNanos : Run.NEVER);
+  }
+
+  /**
+   * A site without its quorum changes its class by itself. Only a probe makes that {@code last}.
+   */
+  private int moves(Fault fault, VipMoves from, VipMoves to) {
+    return !lab.setup().isPair() && fault.takesAllServersDown()
+        ? to.demotions() - from.demotions()
+        : to.since(from);
   }
 
   /** Sums a tally up, and logs its first failures. */

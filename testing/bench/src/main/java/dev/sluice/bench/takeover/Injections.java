@@ -188,7 +188,9 @@ final class Injections {
     long pid = director.daemon().process().pid();
     String allowed = shell("taskset -cp %d".formatted(pid)).replaceFirst("(?s).*: ", "").strip();
     String cpu = allowed.replaceFirst("\\D.*", "");
-    String confine = "taskset -acp %2$s %1$d && echo %3$d >/proc/%1$d/autogroup";
+    // taskset fails if one of the daemon's threads ends meanwhile.
+    String confine =
+        "taskset -acp %2$s %1$d || taskset -acp %2$s %1$d && echo %3$d >/proc/%1$d/autogroup";
     LabProcess busyLoop =
         director
             .daemon()

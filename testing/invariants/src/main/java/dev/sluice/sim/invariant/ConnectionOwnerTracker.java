@@ -287,11 +287,8 @@ final class ConnectionOwnerTracker extends AbstractChecker implements Simulation
             !handicaps.isHarmless(fault)
                 && (ConnectivityOracle.stopsSync(fault, owner, by.index())
                     || ConnectivityOracle.stopsSync(fault, origin, by.index()));
-    // A master that goes into FAULT stops sending on purpose.
     Predicate<Fault> fails =
-        fault ->
-            fault.is(Kind.TRACKED_LINK, owner)
-                || (unrecorded && interrupts.test(fault) && fault.from() > last.since);
+        fault -> unrecorded && interrupts.test(fault) && fault.from() > last.since;
     if (scenario.any(
         last.since,
         now,

@@ -171,8 +171,7 @@ public enum Excuse {
   NO_SYNC,
   /**
    * The director failed before a scan could find the connection, and the connection's sync record
-   * is missing. Or the director entered FAULT, which stops sending on purpose, and the peer
-   * inserted no sync record.
+   * is missing.
    *
    * <p>The window is 0.5 s, or 3.5 s with IPVS.
    */

@@ -179,6 +179,29 @@ final class HandoverCommandLog extends AbstractChecker implements SimulationWatc
     return drain != null && drain.respondedAt < followedUntil() ? drain : null;
   }
 
+  /**
+   * Returns whether a director or its site is surely drained: a drain has succeeded before this
+   * time, and no command that was given or still ran since its start may have undone it.
+   */
+  boolean isDrained(SimulatedHost host, long before) {
+    List<IssuedCommand> commands = concerning(host);
+    return commands.stream()
+        .filter(drain -> !(drain.command instanceof HandoverCommand.Switchover))
+        .filter(drain -> !drain.isBack() && drain.done && drain.respondedAt <= before)
+        .anyMatch(drain ->
+            commands.stream().noneMatch(other -> other.isBack() && other.respondedAt >= drain.at));
+  }
+
+  /** Returns the commands that were not refused, and are about this director or its site. */
+  List<IssuedCommand> concerning(SimulatedHost host) {
+    return notRefused().stream()
+        .filter(issued ->
+            issued.command instanceof HandoverCommand.DrainSite(String site, var _)
+                ? site.equals(layout.siteOf(host.index()))
+                : issued.host == host)
+        .toList();
+  }
+
   /** Returns a command to which a live daemon has not responded yet, or null if there is none. */
   @Nullable IssuedCommand firstPending() {
     return underWay()

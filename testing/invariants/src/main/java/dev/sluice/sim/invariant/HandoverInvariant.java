@@ -68,25 +68,27 @@ final class HandoverInvariant extends AbstractChecker implements SimulationWatch
     routeChanged[host.index()] = world.now();
   }
 
-  /** Both directors of a healthy pair must not be drained, or their operators switch both off. */
+  /**
+   * Drains without {@code --force} must leave one director of a healthy cluster undrained, or the
+   * operators switch all of them off. If they announce the VIP, that director must offer it.
+   */
   @Override
   public void commandCompleted(SimulatedHost host, int number, HandoverCommand.Outcome outcome) {
-    List<HandoverCommandLog.IssuedCommand> accepted = commands.notRefused();
-    if (layout.directors() == 2
-        && layout.has(ClusterLayout.Option.CONNECTION_SYNC)
-        && accepted.stream().map(issued -> issued.host).distinct().count() == 2
-        && accepted.stream().allMatch(this::isCompletedPlainDrain)
-        && !scenario.any(0, world.now(), fault -> !fault.kind().isHandover())) {
-      throw new Violation(Invariant.HANDOVER, "the drains of both directors have succeeded");
+    if (!layout.has(ClusterLayout.Option.CONNECTION_SYNC)
+        || !commands.get(number).done
+        || commands.notRefused().stream().anyMatch(it -> it.isForced() || it.at <= firstServed)
+        || scenario.any(0, world.now(), fault -> !fault.kind().isHandover())) {
+      return;
+    }
+    List<SimulatedHost> left =
+        world.hosts().stream().filter(one -> !commands.isDrained(one, world.now())).toList();
+    if (left.stream().noneMatch(one -> layout.usesVrrp() || offersVip(one))) {
+      throw new Violation(Invariant.HANDOVER, "the drains have left no director that serves");
     }
   }
 
-  private boolean isCompletedPlainDrain(HandoverCommandLog.IssuedCommand issued) {
-    return issued.command instanceof HandoverCommand.DrainDirector
-        && issued.command.movesAway()
-        && issued.done
-        && !issued.isForced()
-        && issued.at > firstServed;
+  private static boolean offersVip(SimulatedHost host) {
+    return host.announced().values().stream().anyMatch(RouteClass::wantsClients);
   }
 
   /** The operator is about to switch a drained director off. */

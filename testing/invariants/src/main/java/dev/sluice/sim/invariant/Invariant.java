@@ -51,8 +51,8 @@ public enum Invariant {
    * A command without {@code --force} moves no connection to an unsuitable director. A director is
    * unsuitable if it cannot forward, if it lacks or cannot reach a server that the old director
    * reaches, if its sync lags, or if it has no capacity for copies of connections. A drained
-   * director gets no clients, not even through a {@code switchover}. The drains of both directors
-   * of a healthy pair never both succeed.
+   * director gets no clients, not even through a {@code switchover}. Unforced drains of directors
+   * and sites, even if they cross, leave an undrained director that serves.
    */
   HANDOVER("a planned handover goes only to a director that can serve the connections"),
   /**
@@ -141,8 +141,9 @@ public enum Invariant {
   DRAINS("a wait for a server ends when it has no connection left, or is up, and only then"),
   /**
    * A site borrows servers when it has too few. It borrows from a drained site only when it has
-   * none. If all sites are drained, the status lists that under Trouble. {@code drain site --wait}
-   * ends when the clients have left, and only then.
+   * none. Routers choose no drained director while an undrained one has a server of its own. If all
+   * sites are drained, the status lists that under Trouble. {@code drain site --wait} ends when the
+   * clients have left, and only then.
    */
   SITES("a drained site's servers are borrowed last, and a wait ends when its clients have left"),
   /**
@@ -151,8 +152,8 @@ public enum Invariant {
    */
   KUBERNETES("one director allocates addresses, and none preempts without the master's Services"),
   /**
-   * A director that has missed a rollout neither preempts nor begins to announce beside a director
-   * that has the rollout, unless another fault was present in the last 20 s.
+   * A director that has missed a rollout while it was away neither preempts nor begins to announce
+   * beside a director that has the rollout, unless another fault was present in the last 20 s.
    */
   REVISION("a director that has missed a rollout takes no clients from one that has it"),
   /**

@@ -90,7 +90,7 @@ public final class InvariantChecker {
       world.watch(new RedispatchInvariant(world, handicaps, coverage));
     }
     if (SiteInvariant.appliesTo(world.layout())) {
-      world.watch(new SiteInvariant(world, coverage));
+      world.watch(new SiteInvariant(world, commands, coverage));
     }
     world.watch(new ProviderInvariant(world, coverage));
     world.watch(delivery);

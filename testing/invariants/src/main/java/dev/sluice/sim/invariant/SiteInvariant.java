@@ -15,6 +15,7 @@ import dev.sluice.sim.scenario.Fault;
 import dev.sluice.sim.scenario.Fault.Kind;
 import dev.sluice.sim.scenario.FaultScenario;
 import dev.sluice.sim.scenario.SimulationTime;
+import dev.sluice.sim.world.SimulatedBgpRouters;
 import dev.sluice.sim.world.SimulatedClientConnection;
 import dev.sluice.sim.world.SimulatedWorld;
 import dev.sluice.sim.world.SimulationWatcher;
@@ -26,12 +27,13 @@ import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 
 /**
  * Checks {@link Invariant#SITES}: each director acts correctly on the site drains that it knows. A
- * site borrows servers when it lacks some, but from a drained site only when it has none. The
- * status warns when no site serves, and {@code drain site --wait} ends when the clients have left,
- * and only then.
+ * site borrows servers when it lacks some, but from a drained site only when it has none. Routers
+ * choose no drained director while another one can serve. The status warns when no site serves, and
+ * {@code drain site --wait} ends when the clients have left, and only then.
  *
  * <p>{@link Invariant#CHANGES} checks that all directors know the same site drains. {@link
  * InvariantChecker} creates one instance per run, which is used only on the simulation's thread.
@@ -40,6 +42,10 @@ final class SiteInvariant extends AbstractChecker implements SimulationWatcher {
   /** For so long before its last count, an empty site has had no packet. */
   private static final long QUIET = 2_900 * SimulationTime.MILLI;
 
+  /** After a drain, the peers hear of it and change their class, and then the routers follow. */
+  private static final long FOLLOWED = 2 * SimulationTime.SECOND;
+
+  private final HandoverCommandLog commands;
   private final RunCoverage coverage;
   private final CountableConnections connections;
   private final InetAddress address;
@@ -47,8 +53,9 @@ final class SiteInvariant extends AbstractChecker implements SimulationWatcher {
   /** By director, when it has forwarded packets. */
   private final Map<Integer, NavigableSet<Long>> packets = new HashMap<>();
 
-  SiteInvariant(SimulatedWorld world, RunCoverage coverage) {
+  SiteInvariant(SimulatedWorld world, HandoverCommandLog commands, RunCoverage coverage) {
     super(world);
+    this.commands = commands;
     this.coverage = coverage;
     this.connections = new CountableConnections(world);
     this.address = layout.virtualAddresses().getFirst();
@@ -56,10 +63,12 @@ final class SiteInvariant extends AbstractChecker implements SimulationWatcher {
 
   /**
    * Returns whether this invariant applies to a layout. In other layouts a site borrows only when
-   * it has no server left, and nobody waits for a site to empty.
+   * it has no server left, is never merely short of servers, and nobody waits for a site to empty.
    */
   static boolean appliesTo(ClusterLayout layout) {
-    return layout.has(Option.EAGER_BORROWING) || layout.has(Option.SITE_BY_DNS);
+    return layout.has(Option.SITE_QUORUM_OF_TWO)
+        || layout.has(Option.EAGER_BORROWING)
+        || layout.has(Option.SITE_BY_DNS);
   }
 
   private NavigableSet<Long> packets(SimulatedHost host) {
@@ -77,6 +86,9 @@ final class SiteInvariant extends AbstractChecker implements SimulationWatcher {
     Set<String> drained = view.drainedSites().keySet();
     if (host.stopping()) {
       return;
+    }
+    if (layout.has(Option.SITE_QUORUM_OF_TWO) && layout.has(Option.CONNECTION_SYNC)) {
+      requireDrainedUnused();
     }
     if (layout.has(Option.EAGER_BORROWING)) {
       validateBorrowing(host, view, drained.contains(ClusterLayout.site(host.index() + 1)));
@@ -99,6 +111,53 @@ final class SiteInvariant extends AbstractChecker implements SimulationWatcher {
         requireEmpty(host, site, open);
       }
     }
+  }
+
+  /** Routers must not choose a drained director while an undrained one has a server of its own. */
+  private void requireDrainedUnused() {
+    long settled = world.now() - FOLLOWED - scenario.physics().followNanos();
+    for (SimulatedBgpRouters.Share share : world.routers().shares(address)) {
+      SimulatedHost drained = share.director();
+      if (!commands.isDrained(drained, settled) || !isOnlyDrainedOrShort(drained)) {
+        continue;
+      }
+      for (SimulatedHost other : world.hosts()) {
+        require(
+            !canServe(other, settled),
+            "routers send clients to "
+                + drained
+                + ", which is drained, although "
+                + other
+                + " can serve them");
+      }
+    }
+  }
+
+  /**
+   * The routes of a drained director outlive its daemon, so a kill after the drain is no excuse.
+   */
+  private boolean isOnlyDrainedOrShort(SimulatedHost drained) {
+    return !scenario.any(
+        0,
+        world.now(),
+        fault ->
+            switch (fault.kind()) {
+              case DRAIN, DRAIN_SITE, SERVER_DIES, SERVER_SHUTS_DOWN, RELOAD -> false;
+              case KILL ->
+                  fault.director() != drained.index()
+                      || !commands.isDrained(drained, fault.from() - SimulationTime.SECOND);
+              default -> true;
+            });
+  }
+
+  private boolean canServe(SimulatedHost host, long settled) {
+    long since = scenario.uncheckedSince(host.index(), settled);
+    return commands.concerning(host).isEmpty()
+        && since > FaultScenario.STARTUP_WINDOW_NANOS
+        && IntStream.range(0, layout.servers().size())
+            .filter(server -> isLocal(server, host))
+            .anyMatch(server ->
+                !scenario.any(since, world.now(), f -> f.failsChecks(server, host.index())));
   }
 
   /** Whether the status shows the site that is not drained as down or unreachable. */

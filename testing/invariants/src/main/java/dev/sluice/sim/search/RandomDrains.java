@@ -125,8 +125,18 @@ final class RandomDrains {
     }
   }
 
-  /** Drains one site or both, often while servers fail. */
+  /** Drains one site or both, often while servers fail. Some drains cross. */
   void drainSites(long at) {
+    if (draft.chance(25)) {
+      // Only force drains every site.
+      int force = draft.chance(50) ? Fault.FORCED : 0;
+      for (int director = 0; director < layout.directors(); director++) {
+        long from = at + draft.between(0, 0.02);
+        Kind kind = draft.chance(70) ? Kind.DRAIN_SITE : Kind.DRAIN;
+        draft.put(kind, director, force, from, from + draft.between(12, 20));
+      }
+      return;
+    }
     for (int left = 1 + draft.random.nextInt(2); left > 0; left--) {
       long from = at + draft.between(0, 6);
       draft.put(

@@ -363,6 +363,9 @@ public final class RandomScenarios {
       options.add(Option.DISCOVERY);
     }
     maybe(Option.EAGER_BORROWING, kind == ClusterLayout.Kind.SITES ? 60 : 0);
+    if (theme == Theme.SITES) {
+      maybe(Option.SITE_QUORUM_OF_TWO, 60);
+    }
     maybe(Option.TRACK_QUORUM, theme == Theme.QUORUM ? 100 : vrrp ? 8 : 0);
     maybe(
         Option.HA_SUSPEND,

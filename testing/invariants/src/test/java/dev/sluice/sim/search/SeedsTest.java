@@ -7,6 +7,9 @@ import static org.assertj.core.api.Assertions.fail;
 import dev.sluice.sim.invariant.Excuse;
 import dev.sluice.sim.invariant.Invariant;
 import dev.sluice.sim.invariant.RunCoverage;
+import dev.sluice.sim.scenario.ClusterLayout;
+import dev.sluice.sim.scenario.Fault;
+import dev.sluice.sim.scenario.FaultScenario;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.PrintStream;
@@ -40,6 +43,7 @@ class SeedsTest {
   @Test
   void aThousandMoreHoldAndReachTheStatesThatMatter() {
     RunCoverage coverage = assertHold(201, 1000);
+    coverage.add(forceAMoveWithoutSync());
 
     for (RunCoverage.CoveragePoint landmark : RunCoverage.CoveragePoint.values()) {
       assertThat(coverage.count(landmark)).as("%s", landmark).isGreaterThan(5);
@@ -50,6 +54,16 @@ class SeedsTest {
     for (Excuse excuse : Excuse.values()) {
       assertThat(coverage.count(excuse)).as("%s", excuse).isPositive();
     }
+  }
+
+  /** Random faults need the excuse for this less than once in a thousand seeds. */
+  static RunCoverage forceAMoveWithoutSync() {
+    return TestScenarios.assertHolds(
+        FaultScenario.of(
+            1,
+            ClusterLayout.of(ClusterLayout.Kind.VRRP, 2, ClusterLayout.Option.CONNECTION_SYNC),
+            Fault.of(Fault.Kind.SYNC_FILTERED, 0, 12, 24),
+            Fault.of(Fault.Kind.DRAIN, 0, Fault.FORCED, 18, 30)));
   }
 
   /** Each JVM has its own order in {@code Set.copyOf}, and its own hashes of enums. */

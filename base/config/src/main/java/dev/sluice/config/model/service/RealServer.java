@@ -156,6 +156,25 @@ public record RealServer(
         notification);
   }
 
+  /** Returns a copy with another forwarding method. */
+  public RealServer with(Forwarding other) {
+    return new RealServer(
+        address,
+        port,
+        weight,
+        other,
+        thresholds,
+        inhibitOnFailure,
+        alpha,
+        checkers,
+        bfdChecks,
+        notification,
+        admin,
+        name,
+        replacedWeight,
+        lastResort);
+  }
+
   /** Returns a copy in the given administrative state. A server in maintenance has no checks. */
   public RealServer withAdminState(AdminState wanted) {
     return withAdminState(wanted, /* staysLastResort= */ false);

@@ -93,6 +93,22 @@ public record VirtualServer(
       boolean sorryServerInhibit,
       boolean haSuspend,
       @Nullable PoolPolicy policy) {
+    /** Returns this pool in a site, with the sorry server as that site reaches it. */
+    public Pool inSite(Site.Tiers tiers, @Nullable SorryServer sorry) {
+      PoolPolicy old =
+          policy == null ? new PoolPolicy(Duration.ZERO, null, 0, List.of(), null, null) : policy;
+      var next =
+          new PoolPolicy(
+              old.slowStart(),
+              old.failOpen(),
+              old.passive(),
+              old.sources(),
+              tiers,
+              old.nodes(),
+              old.expectedServers());
+      return new Pool(alpha, omega, quorum, hysteresis, sorry, sorryServerInhibit, haSuspend, next);
+    }
+
     /** Returns this pool with the given port filled in, if its sorry server has none. */
     Pool withDefaultSorryPort(int port) {
       return sorryServer == null || sorryServer.port() != 0
@@ -240,6 +256,22 @@ public record VirtualServer(
         limits,
         notification,
         others,
+        name);
+  }
+
+  /** Returns a copy with other rules for its pool. */
+  public VirtualServer with(Pool other) {
+    return new VirtualServer(
+        address,
+        port,
+        protocol,
+        mark,
+        scheduling,
+        forwarding,
+        other,
+        limits,
+        notification,
+        realServers,
         name);
   }
 

@@ -7,6 +7,7 @@ import dev.sluice.config.model.forwarding.PlaneWish;
 import dev.sluice.config.model.global.Cluster.Director;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.Site;
+import dev.sluice.config.model.service.SiteLayout;
 import dev.sluice.config.read.BlockNameReader;
 import dev.sluice.config.read.ConfigurationBuilder;
 import dev.sluice.config.table.KeywordTable;
@@ -120,21 +121,23 @@ public final class SiteBlock {
     if (!isWritten) {
       block.useNetworks(networks.of(site), context);
     }
-    List<String> otherSites =
-        directors.stream()
-            .map(d -> Objects.requireNonNull(d.site()))
-            .filter(name -> !name.equals(site))
-            .distinct()
-            .toList();
+    Map<String, List<Net>> otherSites = new HashMap<>();
+    directors.stream()
+        .map(d -> Objects.requireNonNull(d.site()))
+        .filter(name -> !name.equals(site))
+        .forEach(name -> otherSites.computeIfAbsent(name, networks::of));
     Set<InetAddress> announced = config.announce == null ? Set.of() : config.announce.addresses();
-    config.siteDefaults =
-        new SiteDefaults(
-            apply(block, config),
+    Site own = apply(block, config);
+    config.siteLayout =
+        new SiteLayout(
+            own.tiers(),
             isWritten || otherSites.isEmpty(),
-            otherSites.stream().flatMap(name -> networks.of(name).stream()).toList(),
-            networks.overlap(),
+            otherSites,
             announced,
-            config.global.get(LVS_PLANE) == PlaneWish.IPVS);
+            config.global.get(LVS_PLANE) == PlaneWish.IPVS
+                ? SiteLayout.Reach.TUNNEL
+                : SiteLayout.Reach.TUNNEL_OR_FULL_NAT);
+    config.siteDefaults = new SiteDefaults(own, config.siteLayout, networks.overlap());
     if (!announced.isEmpty()) {
       addSettings(config, text);
     }
@@ -156,7 +159,7 @@ public final class SiteBlock {
 
   private static void close(ConfigurationBuilder config, SiteBuilder block, ParseContext context) {
     if (context.reader().id().sites().isEmpty()) {
-      apply(block, config);
+      config.siteLayout = SiteLayout.of(apply(block, config));
     } else {
       config.clusterSites.put(block.name, block);
     }

@@ -40,7 +40,8 @@ public final class SiteBuilder extends BlockValues {
           .since("sluice")
           .meaning(
               "If a service has fewer own servers, clients should go to another site: the"
-                  + " address is announced as drain and reported down to DNS.");
+                  + " address is announced as drain and reported down to DNS, unless only"
+                  + " drained sites are left.");
 
   private static final Setting<Share> BORROW_BELOW =
       TABLE

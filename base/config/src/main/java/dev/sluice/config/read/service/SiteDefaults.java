@@ -11,15 +11,13 @@ import static dev.sluice.config.read.service.SchedulingKeywords.SCHEDULER_FLAGS;
 
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.model.forwarding.ForwardingMethod;
-import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.MarkMatch;
 import dev.sluice.config.model.service.Site;
+import dev.sluice.config.model.service.SiteLayout;
 import dev.sluice.config.model.service.VirtualServerGroup.Entry.Range;
 import dev.sluice.config.table.ParseContext;
 import java.net.InetAddress;
 import java.util.Arrays;
-import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,20 +26,9 @@ import org.jspecify.annotations.Nullable;
  * gets full NAT or a tunnel.
  *
  * @param own the site of the director for which the file is loaded
- * @param written whether the site's networks need not be derived, because the file lists them or
- *     there is no other site
- * @param others the networks of the other sites
  * @param overlap a message that says which sites share a network, or null if none do
- * @param announced the VIPs of the announce block
- * @param ipvs whether the file selects the kernel's IPVS, which lacks maglev and full NAT
  */
-public record SiteDefaults(
-    Site own,
-    boolean written,
-    List<Net> others,
-    @Nullable String overlap,
-    Set<InetAddress> announced,
-    boolean ipvs) {
+public record SiteDefaults(Site own, SiteLayout layout, @Nullable String overlap) {
 
   /** Applies the defaults to one service. Its protocol must already be set. */
   void apply(VirtualServerBuilder b, ServiceAddresses serviceAddresses, ParseContext context) {
@@ -49,24 +36,25 @@ public record SiteDefaults(
     if (isAnnounced) {
       applyAnnounced(b, context);
     }
-    ForwardingMethod remote = remoteMethod(b, isAnnounced);
+    ForwardingMethod remote =
+        layout.remoteMethod(
+            b.has(LB_KIND) ? b.get(LB_KIND).method() : null, b.get(PROTOCOL), isAnnounced);
     if (remote == null) {
       return;
     }
     for (RealServerBuilder real : b.reals) {
-      if (real.origin == null && isRemote(real.address)) {
+      if (real.origin == null && layout.isRemote(real.address)) {
         context.useDefault(real, LVS_METHOD, ForwardingMethodType.Value.of(remote));
       }
     }
     QuorumKeywords.SorryServerLine sorry = b.find(SORRY_SERVER);
-    if (sorry != null
-        && others.stream().anyMatch(network -> network.contains(sorry.address()))
-        && isRemote(sorry.address())) {
+    if (sorry != null && layout.isRemoteSorryServer(sorry.address())) {
       context.useDefault(b, SORRY_SERVER_LVS_METHOD, ForwardingMethodType.Value.of(remote));
     }
   }
 
   private void applyAnnounced(VirtualServerBuilder b, ParseContext context) {
+    boolean ipvs = layout.reach() == SiteLayout.Reach.TUNNEL;
     if (context.useDefault(b, LB_ALGO, ipvs ? "mh" : "maglev")
         && ipvs
         && !b.has(SCHEDULER_FLAGS)
@@ -76,39 +64,11 @@ public record SiteDefaults(
     context.useDefault(b, LB_KIND, ForwardingMethodType.Value.of(ForwardingMethod.DR));
   }
 
-  /**
-   * Returns the forwarding method for real servers in other sites, or null to keep the service's
-   * method.
-   *
-   * <p>Full NAT is preferred, because it needs no setup on the servers. A DR service with an
-   * announced VIP gets a tunnel instead: routers can move its connections between sites, and only a
-   * tunnel can continue a connection that began with DR.
-   */
-  private @Nullable ForwardingMethod remoteMethod(VirtualServerBuilder b, boolean isAnnounced) {
-    ForwardingMethod serviceMethod = b.has(LB_KIND) ? b.get(LB_KIND).method() : null;
-    boolean fullNat = !ipvs && b.get(PROTOCOL) != Protocol.SCTP;
-    if (serviceMethod == ForwardingMethod.DR) {
-      return fullNat && !isAnnounced ? ForwardingMethod.FULLNAT : ForwardingMethod.TUN;
-    }
-    return serviceMethod == ForwardingMethod.NAT && fullNat ? ForwardingMethod.FULLNAT : null;
-  }
-
-  private boolean isRemote(InetAddress server) {
-    return !own.tiers().owns(server) && hasKnownSite(server);
-  }
-
-  /** Returns whether the file determines if a server is in this site or not. */
-  boolean hasKnownSite(InetAddress server) {
-    return written
-        || (!own.tiers().networks().isEmpty()
-            && (own.tiers().owns(server) || others.stream().anyMatch(n -> n.contains(server))));
-  }
-
   private boolean isAnnounced(VirtualServerBuilder b, ServiceAddresses serviceAddresses) {
     if (b.head instanceof VirtualServerBuilder.Head.Address(InetAddress address, int _)) {
-      return announced.contains(address);
+      return layout.announced().contains(address);
     }
-    return announced.stream()
+    return layout.announced().stream()
         .anyMatch(vip ->
             serviceAddresses.ranges().stream().anyMatch(range -> covers(range, vip))
                 || b.all(MATCH).stream().anyMatch(match -> covers(match, vip)));

@@ -106,7 +106,7 @@ public final class SiteLint {
     String overlap = defaults.overlap();
     services.stream()
         .flatMap(service -> service.realServers().stream())
-        .filter(real -> !defaults.hasKnownSite(real.address()))
+        .filter(real -> !defaults.layout().hasKnownSite(real.address()))
         .findFirst()
         .ifPresent(real ->
             diagnostics.lint(

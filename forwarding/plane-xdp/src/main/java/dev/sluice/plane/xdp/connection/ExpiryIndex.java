@@ -99,8 +99,8 @@ public final class ExpiryIndex implements AutoCloseable {
       int count = Math.min(BATCH_SIZE, keys.length - from);
       for (int i = 0; i < count; i++) {
         long hash = filter.hash(keys[from + i]);
-        primarySets[2 * i] = setOf(hash, 0);
-        primarySets[2 * i + 1] = setOf(hash, 1);
+        primarySets[2 * i] = setOf(hash, 0, setMask, setCount);
+        primarySets[2 * i + 1] = setOf(hash, 1, setMask, setCount);
       }
       prefetch(primarySets, 2 * count);
       for (int i = 0; i < count; i++) {
@@ -134,7 +134,7 @@ public final class ExpiryIndex implements AutoCloseable {
     for (int candidate = Layout.CHOICE_OVERFLOW;
         candidate < Layout.CHOICE_BEFORE_RESIZE;
         candidate++) {
-      int set = setOf(hash, candidate);
+      int set = setOf(hash, candidate, setMask, setCount);
       indexChanges(set, times);
       if (contains(set, key)) {
         return;
@@ -160,7 +160,7 @@ public final class ExpiryIndex implements AutoCloseable {
    * datapath/conn/conn_sets.h}. Candidates 0 and 1 are the primary sets, and the others are
    * overflow sets.
    */
-  private int setOf(long hash, int candidate) {
+  static int setOf(long hash, int candidate, int setMask, int setCount) {
     if (candidate < Layout.CHOICE_OVERFLOW) {
       long part = (candidate == 0 ? hash : ConnectionBloomFilter.mix(hash)) >>> Layout.SET_SHIFT;
       return (int) part & setMask;
@@ -305,7 +305,7 @@ public final class ExpiryIndex implements AutoCloseable {
 
   private boolean isSpilled(long key, int set) {
     long hash = filter.hash(key);
-    return set != setOf(hash, 0) && set != setOf(hash, 1);
+    return set != setOf(hash, 0, setMask, setCount) && set != setOf(hash, 1, setMask, setCount);
   }
 
   private void updateCounts(int way, int meta) {

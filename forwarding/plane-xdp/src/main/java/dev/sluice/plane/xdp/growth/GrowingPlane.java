@@ -269,9 +269,8 @@ final class GrowingPlane implements DataPlane {
     }
     PlaneSize currentSize = plane.size();
     // The table of local ports has one slot per connection and grows with the connection table, so
-    // a full port table counts as a full connection table.
-    long entries =
-        Math.max(plane.entries(), plane.pollPortTableFull() ? currentSize.connections() : 0);
+    // any lack of room counts as a full connection table.
+    long entries = Math.max(plane.entries(), plane.pollNeedsRoom() ? currentSize.connections() : 0);
     PlaneSize nextSize =
         hasConfiguredSize && !GrowthPolicy.isOverHalfFull(currentSize.connections(), entries)
             ? currentSize
@@ -460,9 +459,8 @@ final class GrowingPlane implements DataPlane {
   }
 
   private void stopWatching() {
-    PlaneFdWatcher running = watcher;
-    if (running != null) {
-      running.close();
+    if (watcher != null) {
+      watcher.close();
       watcher = null;
     }
   }
@@ -532,6 +530,11 @@ final class GrowingPlane implements DataPlane {
   public void awaitConnections(boolean awaited) {
     awaitsConnections = awaited;
     propagateAwaitFlag();
+  }
+
+  @Override
+  public void leave() {
+    plane.leave();
   }
 
   @Override
@@ -609,19 +612,18 @@ final class GrowingPlane implements DataPlane {
 
   @Override
   public Page connections(long from, boolean templates) {
-    readLock.lock();
-    try {
-      return closed ? new Page(List.of(), -1) : plane.connections(from, templates);
-    } finally {
-      readLock.unlock();
-    }
+    return readWhileOpen(() -> plane.connections(from, templates), new Page(List.of(), -1));
   }
 
   @Override
   public List<LoggedConnection> takeLoggedConnections(int maxCount) {
+    return readWhileOpen(() -> plane.takeLoggedConnections(maxCount), List.of());
+  }
+
+  private <T> T readWhileOpen(Supplier<T> reading, T otherwise) {
     readLock.lock();
     try {
-      return closed ? List.of() : plane.takeLoggedConnections(maxCount);
+      return closed ? otherwise : reading.get();
     } finally {
       readLock.unlock();
     }

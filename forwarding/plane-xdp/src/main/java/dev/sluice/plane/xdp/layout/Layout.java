@@ -215,6 +215,7 @@ public final class Layout {
   public static final int BLOCK_WAYS = 4096;
   public static final int BLOCK_WORDS = 256;
   public static final int EARLY_CLOSES = 2048;
+  public static final int SERVER_PORT_HINTS = 16384;
   public static final int MAX_RECIPIENTS = 16;
   public static final int FIRST_SEEN_SETS = 4096;
   public static final int RECORD_PROBE = 0;
@@ -223,6 +224,7 @@ public final class Layout {
   public static final int RECORD_FULL_NAT = 3;
   public static final int CHANNEL_WITHOUT_STAMPS = 2;
   public static final long RECORD_SIGNED_WORDS = 18L;
+  public static final long SHORT_RECORD_SIGNED_WORDS = 7L;
   public static final int PROGRAM_IPV6 = 0;
   public static final int PROGRAM_ICMP6 = 1;
   public static final int PROGRAM_IPV4 = 2;
@@ -343,7 +345,7 @@ public final class Layout {
           MapShape.of(PORTRAIT_MAP, BpfMapType.ARRAY, 4, 4096, 1024),
           MapShape.of(PROOFS_MAP, BpfMapType.PERCPU_ARRAY, 4, 40, 0),
           MapShape.of(QUESTIONS_MAP, BpfMapType.PERCPU_ARRAY, 4, 56, 0),
-          MapShape.of(RECORDING_MAP, BpfMapType.ARRAY, 4, 66808, 1024),
+          MapShape.of(RECORDING_MAP, BpfMapType.ARRAY, 4, 99576, 1024),
           MapShape.of(REPLAYS_MAP, BpfMapType.PERCPU_ARRAY, 4, 104, 0),
           MapShape.of(RULES_MAP, BpfMapType.ARRAY, 4, 96, 1024),
           MapShape.of(SIGHTINGS_MAP, BpfMapType.ARRAY, 4, 32, 1024),
@@ -1058,7 +1060,7 @@ public final class Layout {
 
   /** {@code struct sync_state}. */
   public static final class SyncState {
-    public static final int SIZE = 66808;
+    public static final int SIZE = 99576;
     public static final int PERIOD_START = 0; // __u32
     public static final int HANDSHAKES = 4; // __u32
     public static final int PAUSED_AT = 8; // __u32
@@ -1074,6 +1076,7 @@ public final class Layout {
     public static final int COOKIE_KEY = 88; // struct siphash_key[2]
     public static final int RECIPIENT = 120; // struct sync_recipient[16]
     public static final int EARLY_CLOSE = 1272; // struct early_close[2048]
+    public static final int SERVER_PORT_HINT = 66808; // __u16[16384]
 
     private SyncState() {}
   }

@@ -55,6 +55,14 @@ public final class PlaneSettings {
     SharedMemory.updateBits(config, Layout.Config.KNOBS, Layout.KNOB_MIGRATING, 0);
   }
 
+  /**
+   * Prepares the plane to forward without a daemon. The next daemon may be 0.4.0, whose plane would
+   * send the first segments of a rescheduled port to the port's previous server.
+   */
+  public void leave() {
+    SharedMemory.updateBits(config, Layout.Config.CONN_REUSE_MODE, Layout.REUSE_AFTER_SILENCE, 0);
+  }
+
   public IpvsSysctls sysctls() {
     return sysctls;
   }

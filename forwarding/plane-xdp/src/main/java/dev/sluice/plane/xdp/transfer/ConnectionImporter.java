@@ -12,6 +12,7 @@ import dev.sluice.lvs.connection.SyncedConnection;
 import dev.sluice.lvs.connection.SyncedConnection.Destination;
 import dev.sluice.lvs.connection.SyncedConnection.LocalPort;
 import dev.sluice.lvs.connection.SyncedConnection.Server;
+import dev.sluice.plane.xdp.connection.RemoteCopyQuota;
 import dev.sluice.plane.xdp.layout.AddressBytes;
 import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.layout.SharedMemory;
@@ -93,6 +94,16 @@ final class ConnectionImporter {
       PlaneService service = tables.service(key);
       return service != null && !service.removed;
     });
+  }
+
+  /** Asks the quota about a connection of another site. Call it only on the core thread. */
+  boolean isAdmitted(SyncedConnection c, RemoteCopyQuota quota) {
+    PlaneService service = tables.service(c.server().service());
+    if (service == null || service.removed) {
+      return true; // The insertion reports the missing service.
+    }
+    long key = entryKey(c, clientOf(c), service.index);
+    return c.state().isHandshake() ? quota.admitsHandshake(key) : quota.admits(key);
   }
 
   /** Implements {@link ConnectionStore#insert}. Call it only on the core thread. */
@@ -234,24 +245,10 @@ final class ConnectionImporter {
   /** Passes one connection to the writer, and returns the key of its entry. */
   private long insert(
       SyncedConnection c, ServerIndexes indexes, ConnectionWriter writer, Kind kind, int now) {
-    boolean ipv6 = c.server().service().ipv6();
-    long clientFirstWord =
-        ipv6
-            ? Long.reverseBytes(c.clientHigh())
-            : Integer.toUnsignedLong(Integer.reverseBytes((int) c.clientLow()));
-    long clientSecondWord = ipv6 ? Long.reverseBytes(c.clientLow()) : 0;
-    short port = Short.reverseBytes((short) c.clientPort());
+    Client client = clientOf(c);
+    long key = entryKey(c, client, indexes.service);
     if (c.detail() instanceof SyncedConnection.SipCall(String id)) {
-      // Mix the hash of the Call-ID into the template's key, as datapath/service/persist.h does.
-      long callHash = SipCallTable.hash(id, maps.config.get(JAVA_LONG, Layout.Config.SEED));
-      long client = clientFirstWord;
-      clientFirstWord ^= Integer.toUnsignedLong((int) callHash);
-      port = (short) (callHash >>> Integer.SIZE);
-      calls.put(
-          entryKey(clientFirstWord, clientSecondWord, port, indexes.service, ipv6),
-          client,
-          clientSecondWord,
-          id);
+      calls.put(key, firstWordOf(c), client.secondWord, id);
     } else if (c.detail() instanceof Destination destination) {
       destinations.put(c, indexes.real, indexes.persistent(), destination);
     }
@@ -263,9 +260,9 @@ final class ConnectionImporter {
     // A peer sends the idle time in hundredths of a second.
     int seen = now - (int) ((long) c.idle() * jiffiesPerSecond / 100);
     writer.add(
-        clientFirstWord,
-        clientSecondWord,
-        port,
+        client.firstWord,
+        client.secondWord,
+        client.port,
         indexes.service,
         indexes.real,
         c.state(),
@@ -273,18 +270,39 @@ final class ConnectionImporter {
         ConnectionStamps.checked(c.stamp()),
         kind,
         local);
-    return entryKey(clientFirstWord, clientSecondWord, port, indexes.service, ipv6);
+    return key;
+  }
+
+  /** The client's part of an entry's key, in network byte order. */
+  private record Client(long firstWord, long secondWord, short port) {}
+
+  private Client clientOf(SyncedConnection c) {
+    long secondWord = c.server().service().ipv6() ? Long.reverseBytes(c.clientLow()) : 0;
+    if (c.detail() instanceof SyncedConnection.SipCall(String id)) {
+      // Mix the hash of the Call-ID into the template's key, as datapath/service/persist.h does.
+      long callHash = SipCallTable.hash(id, maps.config.get(JAVA_LONG, Layout.Config.SEED));
+      return new Client(
+          firstWordOf(c) ^ Integer.toUnsignedLong((int) callHash),
+          secondWord,
+          (short) (callHash >>> Integer.SIZE));
+    }
+    return new Client(firstWordOf(c), secondWord, Short.reverseBytes((short) c.clientPort()));
+  }
+
+  private static long firstWordOf(SyncedConnection c) {
+    return c.server().service().ipv6()
+        ? Long.reverseBytes(c.clientHigh())
+        : Integer.toUnsignedLong(Integer.reverseBytes((int) c.clientLow()));
   }
 
   /** Computes the key of a connection entry, as {@code flow_init} in datapath/conn/flow.h does. */
-  private long entryKey(
-      long clientFirstWord, long clientSecondWord, short port, int service, boolean ipv6) {
-    int client =
-        ipv6
-            ? AddressBytes.clientHash(clientFirstWord, clientSecondWord, secrets)
-            : (int) clientFirstWord;
-    return Integer.toUnsignedLong(client)
-        | Short.toUnsignedLong(port) << Integer.SIZE
+  private long entryKey(SyncedConnection c, Client client, int service) {
+    int address =
+        c.server().service().ipv6()
+            ? AddressBytes.clientHash(client.firstWord, client.secondWord, secrets)
+            : (int) client.firstWord;
+    return Integer.toUnsignedLong(address)
+        | Short.toUnsignedLong(client.port) << Integer.SIZE
         | (long) service << Layout.SERVICE_SHIFT;
   }
 }

@@ -1,5 +1,7 @@
 package dev.sluice.plane.xdp.transfer;
 
+import static java.lang.foreign.ValueLayout.JAVA_SHORT;
+
 import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.lvs.connection.ConnectionState;
@@ -8,10 +10,12 @@ import dev.sluice.lvs.connection.SyncedConnection.Destination;
 import dev.sluice.lvs.connection.SyncedConnection.LocalPort;
 import dev.sluice.lvs.connection.SyncedConnection.Server;
 import dev.sluice.plane.xdp.layout.AddressBytes;
+import dev.sluice.plane.xdp.layout.Layout;
 import dev.sluice.plane.xdp.maps.LocalPortIndex;
 import dev.sluice.plane.xdp.maps.LocalPortTable;
 import dev.sluice.plane.xdp.maps.PlaneMaps;
 import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.net.InetAddress;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * port 0 and FTP), the finder tries increasingly expensive steps:
  *
  * <ol>
+ *   <li>It tries the server port that the programs have noted for this connection, unless another
+ *       connection has overwritten that hint.
  *   <li>It tries the server ports that it has found recently.
  *   <li>It searches all server ports, at most four times in a <em>sync round</em>, which is one
  *       pass over the changed connections for a peer.
@@ -43,6 +49,7 @@ final class LocalPortFinder {
   private static final int MAX_SEARCHES_PER_ROUND = 4;
 
   private final LocalPortTable table;
+  private final MemorySegment syncState;
   private final IntSupplier clock;
   private final int jiffiesPerSecond;
 
@@ -75,6 +82,7 @@ final class LocalPortFinder {
    */
   LocalPortFinder(PlaneMaps maps, IntSupplier clock, int jiffiesPerSecond) {
     table = LocalPortTable.of(maps);
+    syncState = maps.syncRecordConfig;
     this.clock = clock;
     this.jiffiesPerSecond = jiffiesPerSecond;
   }
@@ -138,7 +146,12 @@ final class LocalPortFinder {
         table.find(
             key, allocated, server.real().address(), protocol, server.real().port(), virtualPort);
     if (found == null && hasManyPorts(server.service())) {
-      found = table.find(key, allocated, server.real().address(), protocol, recentServerPorts);
+      InetAddress real = server.real().address();
+      found = table.find(key, allocated, real, protocol, hintedServerPort(key, allocated));
+      found =
+          fits(found, state)
+              ? found
+              : table.find(key, allocated, real, protocol, recentServerPorts);
       found =
           fits(found, state)
               ? found
@@ -153,6 +166,14 @@ final class LocalPortFinder {
             found.serverPort(),
             found.offsets(),
             destination);
+  }
+
+  /** Reads what {@code lport_publish()} has written. */
+  private int hintedServerPort(long key, LocalPortTable.Allocation allocated) {
+    long hash = ((key ^ (key >>> 29)) * Layout.SECOND_HASH) >>> 48;
+    long index = (hash ^ allocated.port()) & (Layout.SERVER_PORT_HINTS - 1);
+    short port = syncState.get(JAVA_SHORT, Layout.SyncState.SERVER_PORT_HINT + index * Short.BYTES);
+    return Short.toUnsignedInt(Short.reverseBytes(port));
   }
 
   /**

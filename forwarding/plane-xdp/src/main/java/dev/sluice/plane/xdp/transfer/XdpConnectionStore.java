@@ -1,6 +1,5 @@
 package dev.sluice.plane.xdp.transfer;
 
-import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import dev.sluice.config.model.forwarding.ForwardingMethod;
@@ -12,6 +11,7 @@ import dev.sluice.lvs.connection.SyncedConnection.Destination;
 import dev.sluice.lvs.connection.SyncedConnection.LocalPort;
 import dev.sluice.lvs.connection.SyncedConnection.Server;
 import dev.sluice.plane.xdp.connection.ConnectionTable;
+import dev.sluice.plane.xdp.connection.RemoteCopyQuota;
 import dev.sluice.plane.xdp.inspect.MapReportReader;
 import dev.sluice.plane.xdp.layout.AddressBytes;
 import dev.sluice.plane.xdp.layout.Layout;
@@ -29,6 +29,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -81,6 +82,11 @@ public final class XdpConnectionStore implements ConnectionStore {
   private ConnectionChangeTracker changeTracker;
   private final ConnectionImporter importer;
   private final SyncRecordImporter recordImporter;
+
+  /** Decides which connections of other sites get an entry. */
+  public final RemoteCopyQuota quota;
+
+  private final ServiceSyncFlags serviceFlags;
   private final SipCallTable calls;
 
   /**
@@ -126,16 +132,6 @@ public final class XdpConnectionStore implements ConnectionStore {
   private final BitSet ignoredServiceIndexes = new BitSet();
   private MapReportReader.@Nullable KeyLookup ignoredIndexesNames;
 
-  private final Object peerFlagLock = new Object();
-
-  /**
-   * The services that are flagged in the BPF maps as served by a peer. Guarded by {@link
-   * #peerFlagLock}.
-   */
-  private Set<VirtualServer.Key> flaggedPeerServices = Set.of();
-
-  private MapReportReader.@Nullable KeyLookup flaggedWithNames;
-
   /**
    * Receives the keys of a peer's entries after they were written, and whether any of the entries
    * is half open.
@@ -167,6 +163,8 @@ public final class XdpConnectionStore implements ConnectionStore {
             tableReader,
             new ConnectionImporter(maps, tables, clock, jiffiesPerSecond, listener),
             clock);
+    quota = new RemoteCopyQuota(maps, table, halfOpenTable);
+    serviceFlags = new ServiceSyncFlags(maps, tableReader);
     this.maps = maps;
     this.table = table;
     this.tableReader = tableReader;
@@ -269,8 +267,7 @@ public final class XdpConnectionStore implements ConnectionStore {
           schedulesChanged.getAndSet(false) || !withholdable.equals(withheldServices);
       if (lastScan == 0
           || (rulesChanged && !(withheldServices.isEmpty() && withholdable.isEmpty()))) {
-        // The programs send no sync records for these services.
-        writeServiceFlags(Layout.Service.NO_SYNC, withholdable);
+        serviceFlags.setWithheld(withholdable);
       }
       withheldServices = withholdable;
       lastScan = changeTracker.scan(clock.getAsInt(), rulesChanged);
@@ -290,20 +287,6 @@ public final class XdpConnectionStore implements ConnectionStore {
     removals.clear();
     lastScan = 0;
     storeId = randomId();
-  }
-
-  /**
-   * Sets a one-byte flag in the BPF records of the given services, and clears it in the records of
-   * all other services.
-   */
-  private void writeServiceFlags(int flagOffset, Set<VirtualServer.Key> services) {
-    MapReportReader.KeyLookup names = tableReader.keyLookup();
-    for (int i = 0; i < maps.serviceLimit(); i++) {
-      VirtualServer.Key service = names.service(i);
-      long offset = (long) i * Layout.Service.SIZE + flagOffset;
-      maps.services.set(
-          JAVA_BYTE, offset, (byte) (service != null && services.contains(service) ? 1 : 0));
-    }
   }
 
   private void setIgnoredServices(Set<VirtualServer.Key> services) {
@@ -543,6 +526,14 @@ public final class XdpConnectionStore implements ConnectionStore {
   }
 
   @Override
+  public List<SyncedConnection> admit(
+      List<SyncedConnection> connections, Predicate<SyncedConnection> ofOtherSite) {
+    return connections.stream()
+        .filter(c -> closed || !ofOtherSite.test(c) || importer.isAdmitted(c, quota))
+        .toList();
+  }
+
+  @Override
   public InsertResult insert(List<SyncedConnection> connections) {
     connections.forEach(portFinder::onCopy);
     return closed ? new InsertResult(0, 0, connections.size()) : importer.insert(connections);
@@ -552,21 +543,9 @@ public final class XdpConnectionStore implements ConnectionStore {
   public InsertResult insert(
       List<SyncedConnection> connections, Set<VirtualServer.Key> servedByPeers) {
     if (!closed) {
-      flagServedByPeers(servedByPeers);
+      serviceFlags.setServedByPeers(servedByPeers);
     }
     return insert(connections);
-  }
-
-  private void flagServedByPeers(Set<VirtualServer.Key> servedByPeers) {
-    synchronized (peerFlagLock) {
-      if (flaggedWithNames != tableReader.keyLookup()
-          || !servedByPeers.equals(flaggedPeerServices)) {
-        flaggedWithNames = tableReader.keyLookup();
-        writeServiceFlags(Layout.Service.SERVED_BY_PEER, servedByPeers);
-      }
-      // Keep the new instance, so that the next comparison succeeds by identity.
-      flaggedPeerServices = servedByPeers;
-    }
   }
 
   @Override
@@ -574,7 +553,8 @@ public final class XdpConnectionStore implements ConnectionStore {
       List<SyncedConnection> handshakes,
       LongSupplier waitedNanos,
       Set<VirtualServer.Key> servedByPeers) {
-    return recordImporter.insert(handshakes, waitedNanos, () -> flagServedByPeers(servedByPeers));
+    return recordImporter.insert(
+        handshakes, waitedNanos, () -> serviceFlags.setServedByPeers(servedByPeers));
   }
 
   /**
