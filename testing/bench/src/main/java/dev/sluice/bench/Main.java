@@ -16,6 +16,7 @@ import dev.sluice.bench.redispatch.RedispatchBench;
 import dev.sluice.bench.rig.BenchRun;
 import dev.sluice.bench.rig.EventRange;
 import dev.sluice.bench.rig.FaultOptions;
+import dev.sluice.bench.scale.CommandBench;
 import dev.sluice.bench.scale.ScaleBench;
 import dev.sluice.bench.start.StartBench;
 import dev.sluice.bench.sync.SyncBench;
@@ -48,6 +49,7 @@ import org.jspecify.annotations.Nullable;
  *       BuildComparison}).
  *   <li>{@code --launcher} runs the daemons of another build.
  *   <li>{@code --seed}, {@code --first} and {@code --count} choose the events of {@code pairwise}.
+ *       The seed also chooses the files of {@code commands}.
  *   <li>{@code load-sync} runs the build of {@code --beside FILE} at the same time, and measures
  *       {@code --after SECONDS,…}.
  *   <li>{@code faults} plays each row {@code --runs} times for {@code --limit} seconds, and runs
@@ -63,6 +65,9 @@ public final class Main {
 
   /** The benchmark that compares builds itself, because some of its cells are not numbers. */
   private static final String FAULTS = "faults";
+
+  /** The benchmark that runs both builds at the same time. */
+  private static final String COMMANDS = "commands";
 
   private static final List<String> DEFAULT_BENCHMARKS = List.of("packet", "config", "start");
 
@@ -85,6 +90,7 @@ public final class Main {
     ALL.put("start", StartBench::run);
     ALL.put("scale-large", ScaleBench::large);
     ALL.put("scale-checked", ScaleBench::checked);
+    ALL.put(COMMANDS, CommandBench::run);
     ALL.put("load-idle", PairBench::idle);
     ALL.put("load-persistent", PairBench::persistent);
     ALL.put("endurance", EnduranceBench::run);
@@ -136,7 +142,9 @@ public final class Main {
     if (!faults && (arguments.contains("--runs") || arguments.contains("--limit"))) {
       fail("--runs and --limit are options of faults");
     }
-    if (faults && other != null && !Files.isExecutable(other.resolve("sluice"))) {
+    if ((faults || arguments.contains(COMMANDS))
+        && other != null
+        && !Files.isExecutable(other.resolve("sluice"))) {
       fail("--against " + other + " has no program 'sluice': name a checkout that is built");
     }
     var faultOptions =
@@ -156,7 +164,7 @@ public final class Main {
         (arguments.isEmpty() ? DEFAULT_BENCHMARKS : arguments)
             .stream().flatMap(Main::named).toList()) {
       System.out.printf("%n## %s%n%n", name);
-      if (other == null || name.equals(FAULTS)) {
+      if (other == null || name.equals(FAULTS) || name.equals(COMMANDS)) {
         ALL.getOrDefault(name, _ -> {}).accept(run);
       } else {
         new BuildComparison(run, other).measure(name);

@@ -14,7 +14,7 @@ import java.util.List;
  */
 public final class Lan implements AutoCloseable {
   public final Lab lab = Lab.open();
-  private final VirtualSwitch segment = lab.segment("lan");
+  public final VirtualSwitch segment = lab.segment("lan");
   private final Capture wire = Capture.on(lab, segment);
 
   /** It has no hosts yet. */
