@@ -124,6 +124,9 @@ final class CommentStripper {
     int copied = from;
     for (int i = from; i < stop; i++) {
       char c = text.charAt(i);
+      if ((c >= 'a' && c <= 'z') || (c >= '.' && c <= '9') || c == ' ' || c == '_') {
+        continue; // nearly all characters of a large file
+      }
       suspicious |= StrayCharacters.suspicious(c, i + 1 < stop ? text.charAt(i + 1) : 0);
       if (c == '"') {
         quote = !quote;

@@ -123,12 +123,17 @@ final class SecretRedactor {
 
   /** Masks the secret in a message that quotes the span's token in single quotes. */
   static String inMessage(TextSpan at, String message) {
-    int visible = message.indexOf('\'') < 0 ? Integer.MAX_VALUE : visibleLength(at);
+    String line = at.line().text();
+    String word =
+        line.substring(Math.min(at.from(), line.length()), Math.min(at.to(), line.length()));
+    // Looking for a secret is slow, and most messages do not quote the word.
+    int visible =
+        message.contains("'" + word.replace("\"", "") + "'")
+            ? visibleLength(at)
+            : Integer.MAX_VALUE;
     if (visible >= at.to() - at.from()) {
       return message;
     }
-    String line = at.line().text();
-    String word = line.substring(at.from(), Math.min(at.to(), line.length()));
     String shown = word.substring(0, Math.min(visible, word.length())) + Secrecy.MASK;
     return message.replace("'" + word.replace("\"", "") + "'", "'" + shown.replace("\"", "") + "'");
   }

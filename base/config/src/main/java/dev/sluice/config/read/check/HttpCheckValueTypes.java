@@ -7,6 +7,7 @@ import dev.sluice.config.text.ConfigToken;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * digests, status codes, methods, headers and JSON matches.
  */
 final class HttpCheckValueTypes {
+  private static final Pattern STATUS_CODE = Pattern.compile("[1-5][0-9][0-9]");
+
   private HttpCheckValueTypes() {}
 
   /** Returns the set of status codes from {@code from} to {@code to}, inclusive. */
@@ -131,7 +134,7 @@ final class HttpCheckValueTypes {
         }
 
         private @Nullable Long code(String text) {
-          return text.matches("[1-5][0-9][0-9]") ? Long.valueOf(text) : null;
+          return STATUS_CODE.matcher(text).matches() ? Long.valueOf(text) : null;
         }
 
         @Override

@@ -297,6 +297,13 @@ public final class ServiceLint {
    * Warns about a real server with the service's own address and port, and about a UDP service
    * whose servers are checked by HTTP.
    */
+  private @Nullable TextSpan locate(VirtualServer server, Map<String, TextSpan> cache) {
+    if (cache.isEmpty()) {
+      config.virtualServers.forEach(b -> cache.putIfAbsent(b.label(), b.at));
+    }
+    return cache.get(server.key().toString());
+  }
+
   private void checkLoopsAndProtocols() {
     Map<String, TextSpan> locations = new HashMap<>();
     for (VirtualServer server : configuration.virtualServers()) {
@@ -304,11 +311,7 @@ public final class ServiceLint {
           && server.protocol() == Protocol.UDP
           && server.realServers().stream().anyMatch(ServiceLint::hasPlainHttpCheck)) {
         diagnostics.lint(
-            config.virtualServers.stream()
-                .filter(b -> b.label().equals(server.key().toString()))
-                .findFirst()
-                .map(b -> b.at)
-                .orElse(null),
+            locate(server, locations),
             "web-by-udp",
             "virtual_server "
                 + server.key()
@@ -318,11 +321,8 @@ public final class ServiceLint {
       }
       for (RealServer real : server.realServers()) {
         if (real.port() == server.port() && real.address().equals(server.address())) {
-          if (locations.isEmpty()) {
-            config.virtualServers.forEach(b -> locations.putIfAbsent(b.label(), b.at));
-          }
           diagnostics.lint(
-              locations.get(server.key().toString()),
+              locate(server, locations),
               "real-is-service",
               "virtual_server " + server.key() + " names itself as real_server",
               "packets would loop",
