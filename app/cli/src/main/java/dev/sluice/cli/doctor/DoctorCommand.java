@@ -37,6 +37,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
@@ -115,11 +116,12 @@ public final class DoctorCommand implements Subcommand {
       throw CommandException.usage(
           "running the checks needs a file: add -f FILE; 'sluice get checks' shows the results of the daemon");
     }
+    Path fileToCheck = OptionParsers.configFile(file);
+    Supplier<HostFacts.CheckedFile> loading = HostProbe.startLoading(fileToCheck);
     DaemonStatus daemonStatus = queryDaemon(context);
     StatusReport daemon = daemonStatus.report();
     StatusReport running = file == null ? daemon : null;
     List<DoctorFinding> findings = new ArrayList<>();
-    Path fileToCheck = OptionParsers.configFile(file);
     if (file == null) {
       boolean installed = ControlClient.isService(context.runtime());
       Path own = daemonConfigFile(daemon, installed);
@@ -129,10 +131,13 @@ public final class DoctorCommand implements Subcommand {
       }
       findings.addAll(SystemServiceCheck.examineFile(daemon));
       fileToCheck = own != null && Files.isReadable(own) ? own : null;
+      loading = HostProbe.startLoading(fileToCheck);
     }
     try (var kernel = new LiveHostNetworkState()) {
-      HostFacts facts = HostProbe.probe(kernel, fileToCheck);
+      HostFacts facts = HostProbe.probe(kernel, loading);
       Configuration configuration = facts.configuration();
+      Supplier<List<DoctorFinding>> traffic =
+          Background.start(() -> ClientTrafficCheck.examine(daemon, configuration));
       List<ForwardedService> byHand =
           running == null ? List.of() : ForwardedService.byHand(running);
       DataPlaneCheck plane = DataPlaneCheck.of(daemon, facts.checkedFile(), context.runtime());
@@ -150,7 +155,7 @@ public final class DoctorCommand implements Subcommand {
       findings.addAll(MemoryLockCheck.examine(daemon, MemoryLock.isUnlimited()));
       findings.addAll(RunningDaemonCheck.examine(daemon));
       findings.addAll(TcProgramOrderCheck.examine(daemon));
-      findings.addAll(ClientTrafficCheck.examine(daemon, configuration));
+      findings.addAll(traffic.get());
       findings.addAll(
           AdvertFirewallCheck.examine(
               daemon, configuration, advert -> DroppingChain.ofAdverts(facts.firewall(), advert)));

@@ -33,12 +33,15 @@ final class HostConfigurationCheck {
 
   private final HostFacts facts;
   private final CheckedFile subject;
+  private final Set<Diagnostic> faultyScripts = new HashSet<>();
   private final Configuration configuration;
   private final List<DoctorFinding> findings = new ArrayList<>();
 
   private HostConfigurationCheck(HostFacts facts, CheckedFile subject) {
     this.facts = facts;
     this.subject = subject;
+    faultyScripts.addAll(subject.loaded().scriptsNotRun());
+    faultyScripts.addAll(subject.loaded().defectiveScripts());
     this.configuration = subject.loaded().configuration();
   }
 
@@ -87,8 +90,7 @@ final class HostConfigurationCheck {
     return d.code().equals("script-security")
         || d.code().equals(LoadResult.OWN_PROCESS)
         || d.code().equals(LoadResult.NO_INTERPRETER)
-        || subject.loaded().scriptsNotRun().contains(d)
-        || subject.loaded().defectiveScripts().contains(d);
+        || faultyScripts.contains(d);
   }
 
   private void addDiagnostic(String what, Diagnostic d) {

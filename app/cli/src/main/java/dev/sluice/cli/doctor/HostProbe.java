@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -68,9 +69,9 @@ public final class HostProbe {
   /**
    * Gathers all facts, which takes a fraction of a second.
    *
-   * @param file the configuration to check the host against, or null
+   * @param file supplies the configuration to check the host against, or null
    */
-  static HostFacts probe(HostNetworkState kernel, @Nullable Path file) {
+  static HostFacts probe(HostNetworkState kernel, @Nullable Supplier<CheckedFile> file) {
     List<Link> links = kernel.links();
     var stack = new InterfaceTopology(links);
     List<Device> devices =
@@ -94,7 +95,12 @@ public final class HostProbe {
         Firewall.read(),
         clockDaemon(processes),
         lines(Path.of("/etc/group")).stream().anyMatch(l -> l.startsWith("sluice:")),
-        file == null ? null : new CheckedFile(file, load(file)));
+        file == null ? null : file.get());
+  }
+
+  /** Starts to read a file, so that the host can be probed meanwhile. */
+  static @Nullable Supplier<CheckedFile> startLoading(@Nullable Path file) {
+    return file == null ? null : Background.start(() -> new CheckedFile(file, load(file)));
   }
 
   static LoadResult load(Path file) {
@@ -116,7 +122,7 @@ public final class HostProbe {
         Files.exists(Path.of("/sys/kernel/btf/vmlinux")),
         lines(Path.of("/proc/filesystems")).stream().anyMatch(l -> l.endsWith("\tbpf")),
         mounted,
-        hasFunction("tcx_prog_attach") || KernelVersion.parse(release).atLeast(6, 6),
+        KernelVersion.parse(release).atLeast(6, 6) || hasFunction("tcx_prog_attach"),
         hasFunction("bpf_skb_ct_lookup"),
         !Sysctl.read("net.core.bpf_jit_enable").orElse("1").equals("0"));
   }
@@ -126,8 +132,10 @@ public final class HostProbe {
    * read.
    */
   private static boolean hasFunction(String name) {
+    String builtIn = " " + name;
+    String inModule = builtIn + "\t";
     try (Stream<String> symbols = Files.lines(Path.of("/proc/kallsyms"))) {
-      return symbols.anyMatch(l -> l.endsWith(" " + name) || l.contains(" " + name + "\t"));
+      return symbols.anyMatch(l -> l.endsWith(builtIn) || l.contains(inModule));
     } catch (IOException | UncheckedIOException e) {
       return false;
     }

@@ -81,20 +81,20 @@ public final class ServerBehindRouterCheck {
       Set<InetAddress> here =
           LinkFaultProbe.localOrOnLink(
               direct.stream().map(s -> s.key().address()).collect(Collectors.toSet()));
+      List<VirtualServer> local =
+          direct.stream().filter(s -> here.contains(s.key().address())).toList();
+      Map<InetAddress, InetAddress> routers =
+          LinkFaultProbe.routers(
+              local.stream()
+                  .flatMap(s -> s.realServers().stream())
+                  .filter(ServerBehindRouterCheck::usesDirectRouting)
+                  .map(RealServer::address)
+                  .collect(Collectors.toSet()));
       var signs = new ArrayList<Symptom.BehindRouter>();
-      for (VirtualServer s : direct) {
-        List<RealServer> servers =
-            here.contains(s.key().address())
-                ? s.realServers().stream()
-                    .filter(ServerBehindRouterCheck::usesDirectRouting)
-                    .toList()
-                : List.of();
-        Map<InetAddress, InetAddress> routers =
-            LinkFaultProbe.routers(
-                servers.stream().map(RealServer::address).collect(Collectors.toSet()));
-        for (RealServer r : servers) {
+      for (VirtualServer s : local) {
+        for (RealServer r : s.realServers()) {
           InetAddress router = routers.get(r.address());
-          if (router != null) {
+          if (router != null && usesDirectRouting(r)) {
             var scope =
                 new Symptom.Scope(
                     s.key(),
