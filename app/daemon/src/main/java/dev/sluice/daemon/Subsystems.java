@@ -35,6 +35,7 @@ import dev.sluice.daemon.override.ChangeCommandHandler;
 import dev.sluice.daemon.override.OverrideStore;
 import dev.sluice.daemon.override.PrimaryServerFile;
 import dev.sluice.daemon.plane.PlaneSelector;
+import dev.sluice.daemon.process.AdvertGapExecutor;
 import dev.sluice.daemon.process.HeapReclaimer;
 import dev.sluice.daemon.process.MemoryLockKeeper;
 import dev.sluice.daemon.process.RunOptions;
@@ -67,6 +68,7 @@ import dev.sluice.report.status.ClusterClientRates;
 import dev.sluice.report.status.OverviewRowCache;
 import dev.sluice.sync.ConnectionAttemptCounts;
 import dev.sluice.vrrp.VrrpEvent;
+import dev.sluice.vrrp.VrrpSnapshot;
 import dev.sluice.vrrp.VrrpState;
 import java.util.List;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -101,7 +103,7 @@ final class Subsystems {
   final FirewallRulePoller firewall = new FirewallRulePoller();
   final TrafficRecorder traffic = new TrafficRecorder();
   final OverviewRowCache overviewRows = new OverviewRowCache();
-  final HeapReclaimer heap = new HeapReclaimer();
+  final HeapReclaimer heap = new HeapReclaimer(new AdvertGapExecutor(this::vrrpSnapshot));
   final MemoryLockKeeper memoryLock = new MemoryLockKeeper();
   final SiteHealthFileWriter healthFile =
       new SiteHealthFileWriter(StateFile.thread("writing the site's health file"));
@@ -368,7 +370,12 @@ final class Subsystems {
    */
   void reclaimHeap() {
     heap.tick(System.nanoTime());
+    heap.collectAfterBurst(configuration.get(), System.nanoTime());
     heap.limitGrowth(configuration.get(), this::countServers);
+  }
+
+  private VrrpSnapshot vrrpSnapshot() {
+    return vrrp.snapshot();
   }
 
   private long countServers() {

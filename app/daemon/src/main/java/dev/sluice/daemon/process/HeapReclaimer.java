@@ -4,6 +4,7 @@ import dev.sluice.config.model.Configuration;
 import dev.sluice.config.model.vrrp.VrrpInstance;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -13,14 +14,14 @@ import org.jspecify.annotations.Nullable;
  * collector would let garbage grow to the heap's limit, and then pause all threads for much longer.
  * A pause also stops VRRP adverts and BFD packets, so a long one causes a failover.
  *
- * <p>There are three triggers: the start with a large configuration ({@link #collectAtStart}), a
- * reload that leaves much garbage ({@link #tick}), and steady growth of the heap ({@link
- * #limitGrowth}). If the expected pause comes close to the time after which the peers declare this
- * director dead, each collection risks a failover. The heap may then grow further, so that
- * collections are rarer.
+ * <p>There are four triggers: the start with a large configuration ({@link #collectAtStart}), a
+ * reload that leaves much garbage ({@link #tick}), the end of a burst of work such as a series of
+ * commands ({@link #collectAfterBurst}), and steady growth of the heap ({@link #limitGrowth}). If
+ * the expected pause comes close to the time after which the peers declare this director dead, each
+ * collection risks a failover. The heap may then grow further, so that collections are rarer.
  *
  * <p>The core thread calls {@link #tick} and {@link #limitGrowth} once a second. The main thread
- * reports reloads.
+ * reports reloads. The collections run on an executor, which chooses their moment.
  */
 public final class HeapReclaimer {
   /** The heap usage above which a reload is followed by a collection. */
@@ -58,6 +59,18 @@ public final class HeapReclaimer {
   /** The delay between a reload and its collection, by which time the reload's work is complete. */
   private static final long RELOAD_DELAY_NANOS = Duration.ofSeconds(5).toNanos();
 
+  /** The period in which the heap's growth is compared with {@link #BURST_BYTES}. */
+  private static final long BURST_PERIOD_NANOS = Duration.ofSeconds(15).toNanos();
+
+  /** The growth that marks a burst. It is more than the young generation can hold. */
+  private static final long BURST_BYTES = 24L << 20;
+
+  private final Executor executor;
+  private volatile boolean collecting;
+  private @Nullable Long periodEndNanos;
+  private long periodStartBytes;
+  private boolean hadBurst;
+
   private final LongSupplier usedBytes;
   private final Runnable collect;
 
@@ -68,21 +81,24 @@ public final class HeapReclaimer {
   private volatile @Nullable Long collectAtNanos;
 
   /** The memory in use after the last collection, or 0 if there has been none. */
-  private long liveBytes;
+  private volatile long liveBytes;
 
   /** The heap growth at which a collection is considered next. */
-  private long nextCheckBytes = MIN_SLACK_BYTES;
+  private volatile long nextCheckBytes = MIN_SLACK_BYTES;
 
   private volatile Duration lastPause = Duration.ZERO;
 
-  public HeapReclaimer() {
+  public HeapReclaimer(Executor executor) {
     this(
+        executor,
         () -> Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory(),
         System::gc,
         Runtime.getRuntime().maxMemory());
   }
 
-  public HeapReclaimer(LongSupplier usedBytes, Runnable collect, long limitBytes) {
+  public HeapReclaimer(
+      Executor executor, LongSupplier usedBytes, Runnable collect, long limitBytes) {
+    this.executor = executor;
     this.riskySlackBytes = limitBytes / 4;
     this.usedBytes = usedBytes;
     this.collect = collect;
@@ -131,6 +147,29 @@ public final class HeapReclaimer {
   }
 
   /**
+   * Collects when the heap has grown fast, by more than a fifth, and has come to rest, unless the
+   * peers might notice the pause. Called once a second.
+   */
+  public void collectAfterBurst(Configuration running, long nowNanos) {
+    Long end = periodEndNanos;
+    if (end != null && nowNanos - end < 0) {
+      return;
+    }
+    long used = usedBytes.getAsLong();
+    // A heap that has shrunk was collected in the middle of the work.
+    boolean busy = end != null && Math.abs(used - periodStartBytes) > BURST_BYTES;
+    if (hadBurst
+        && !busy
+        && used - liveBytes > Math.max(BURST_BYTES, liveBytes / 5)
+        && peersToleratePause(running)) {
+      collectNow();
+    }
+    hadBurst = busy;
+    periodStartBytes = used;
+    periodEndNanos = nowNanos + BURST_PERIOD_NANOS;
+  }
+
+  /**
    * Collects once the heap has doubled, or much later if the peers might notice the pause. Called
    * once a second.
    *
@@ -172,11 +211,18 @@ public final class HeapReclaimer {
   }
 
   private void collectNow() {
-    long begin = System.nanoTime();
-    collect.run();
-    lastPause = Duration.ofNanos(System.nanoTime() - begin);
-    liveBytes = usedBytes.getAsLong();
-    nextCheckBytes = MIN_SLACK_BYTES;
+    if (collecting) {
+      return;
+    }
+    collecting = true;
+    executor.execute(() -> {
+      long begin = System.nanoTime();
+      collect.run();
+      lastPause = Duration.ofNanos(System.nanoTime() - begin);
+      liveBytes = usedBytes.getAsLong();
+      nextCheckBytes = MIN_SLACK_BYTES;
+      collecting = false;
+    });
   }
 
   /**

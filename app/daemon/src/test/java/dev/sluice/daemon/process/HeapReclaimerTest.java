@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.model.Configuration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -16,7 +17,7 @@ class HeapReclaimerTest {
   private final AtomicInteger collections = new AtomicInteger();
   private long heap = 300L << 20;
   private final HeapReclaimer care =
-      new HeapReclaimer(() -> heap, collections::incrementAndGet, 2L << 30);
+      new HeapReclaimer(Runnable::run, () -> heap, collections::incrementAndGet, 2L << 30);
 
   private static Configuration router(String lines) {
     return ConfigLoader.parse(
@@ -67,6 +68,37 @@ class HeapReclaimerTest {
     heap += heap / 2;
     care.limitGrowth(running, () -> servers);
     assertThat(collections).as("what stays alive is not collected again and again").hasValue(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"advert_int 1, 10, 1", "advert_int 1, 1, 0", "advert_int 0.5, 10, 0"})
+  void aBurstIsCollectedWhenItIsOver(String line, long megabytesPerSecond, int expected) {
+    Configuration running = router(line);
+    for (int second = 0; second < 120; second++) {
+      if (second < 60) {
+        heap += megabytesPerSecond << 20;
+        assertThat(collections).hasValue(0);
+      }
+      care.collectAfterBurst(running, second * SECOND);
+    }
+    assertThat(collections).hasValue(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "300, 300, 1000, 320",
+    "100, 300, 1000, 320",
+    "100, 900, 1000, 120",
+    "2500, 2500, 3000, 20"
+  })
+  void aCollectionBeginsInTheLongestGapBetweenAdverts(
+      long first, long second, long interval, long delay) {
+    long milli = SECOND / 1000;
+    var masters =
+        List.of(
+            new AdvertGapExecutor.Schedule(first * milli, interval * milli),
+            new AdvertGapExecutor.Schedule(second * milli, interval * milli));
+    assertThat(AdvertGapExecutor.delayNanos(masters)).isEqualTo(delay * milli);
   }
 
   @Test
