@@ -597,6 +597,7 @@ export type ServiceOverride = {
   name: string | null;
   last_resort: boolean | null;
   file_weight: number | null;
+  except: Array<string> | null;
 };
 
 export type SignIn = {

@@ -175,15 +175,16 @@ const told = ({ generation, config_file: file, changes, file_faults: faults }) =
 
 /**
  * Ends what was changed over the file.
- * @param {string} service
+ * @param {string | null} service null: the server in all its services
  * @param {string | null} real null: the service as a whole
  */
 export function reset(service, real) {
   /** @type {Change} */
-  const change = real ? { operation: "reset", service, real } : { operation: "reset", service };
+  const change = { operation: "reset", ...(service && { service }), ...(real && { real }) };
+  const words = real ? ["real", quoted(real), ...(service ? ["--service"] : [])] : ["service"];
   proposeChange(
     { title: "Reset to the configuration file" },
-    () => (real ? `sluice reset real ${quoted(real)} --service ${quoted(service)}` : `sluice reset service ${quoted(service)}`),
+    () => ["sluice reset", ...words, ...(service ? [quoted(service)] : [])].join(" "),
     () => change,
   );
 }

@@ -66,7 +66,11 @@ export function ServerTable({ name, alone = false }) {
               real,
               seconds,
             )}
-            override=${overrides.find((one) => one.service === name && one.admin && (one.real ?? key) === key)}
+            override=${overrides.find((one) =>
+              one.service === "*"
+                ? real.drain && (one.real === key || one.real === real.address)
+                : one.service === name && one.admin && (one.real ?? key) === key,
+            )}
           />`;
         })}
       </tbody>

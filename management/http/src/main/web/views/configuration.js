@@ -80,10 +80,14 @@ const Overrides = ({ overrides }) =>
               ${overrides.map(
                 (one) =>
                   html`<tr>
-                    <td class="address"><${Subject} service=${one.service} real=${one.real} rows=${overrides.length} /></td>
+                    <td class="address">${
+                      one.service === "*"
+                        ? `${one.name ?? one.real} in all services${one.except ? ` except ${one.except.join(", ")}` : ""}`
+                        : html`<${Subject} service=${one.service} real=${one.real} rows=${overrides.length} />`
+                    }</td>
                     <td>${words(one)}</td>
                     <td class="quiet">${ago(one.since, daemonNow.value)} ago</td>
-                    ${mayChange.value && html`<td class="actions"><button type="button" onClick=${() => reset(one.service, one.real)}>Reset</button></td>`}
+                    ${mayChange.value && html`<td class="actions"><button type="button" onClick=${() => (one.service === "*" ? reset(null, one.name ?? one.real) : reset(one.service, one.real))}>Reset</button></td>`}
                   </tr>`,
               )}
             </tbody>

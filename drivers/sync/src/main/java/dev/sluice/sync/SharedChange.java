@@ -52,7 +52,22 @@ public record SharedChange(
      * A block of client addresses. Older releases skip it, both on the wire and in the state
      * directory.
      */
-    BLOCK
+    BLOCK,
+    /**
+     * The drain or maintenance of a server in all its services, with its exceptions, as one item.
+     * 0.4.0 skips it, both on the wire and in the state directory.
+     */
+    COMPACT_DRAIN;
+
+    /** Returns whether an item of this aspect is a drain or maintenance. */
+    public boolean isDrain() {
+      return this == ADMIN || this == COMPACT_DRAIN;
+    }
+
+    /** Returns whether an item of this aspect is about one service or server. */
+    public boolean hasTarget() {
+      return this != BLOCK && this != COMPACT_DRAIN;
+    }
   }
 
   /**
@@ -64,7 +79,8 @@ public record SharedChange(
    * @param service the service, such as {@code 192.0.2.10:80/tcp}, or {@link #ANY} for every
    *     service that has the server
    * @param real the server's address and port; empty for the service itself. For a client block, it
-   *     is the blocked network.
+   *     is the blocked network. For a compact drain, it is what the operator has typed, a blank and
+   *     the address.
    */
   public record Item(String site, String service, String real, Aspect aspect) {
     /** The wildcard that matches every site, or every service. */

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BinaryOperator;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -72,8 +73,9 @@ public record SharedChangeSet(Map<Item, SharedChange> byItem) {
 
   private static @Nullable SharedChange effectiveChange(
       Map<Item, SharedChange> changes, Item item) {
-    // Client blocks always apply to all sites, so they are stored under the wildcard site.
-    SharedChange best = changes.get(item.aspect() == Aspect.BLOCK ? item.withSite(Item.ANY) : item);
+    // Client blocks and compact drains always apply to all sites, so they are stored under the
+    // wildcard site.
+    SharedChange best = changes.get(item.aspect().hasTarget() ? item : item.withSite(Item.ANY));
     if (item.aspect() == Aspect.ADMIN) {
       Item atAllSites = item.withSite(Item.ANY);
       for (Item wildcard : List.of(atAllSites, atAllSites.withService(Item.ANY))) {
@@ -116,7 +118,15 @@ public record SharedChangeSet(Map<Item, SharedChange> byItem) {
     Map<String, SharedChangeVersion> byHost = new HashMap<>();
     BinaryOperator<SharedChangeVersion> newerOf = BinaryOperator.maxBy(Comparator.naturalOrder());
     Set<String> sites = new HashSet<>(Set.of(Item.ANY));
+    Map<String, Set<Item>> drainsByServer = new HashMap<>();
+    Consumer<Item> index =
+        item -> {
+          if (item.isServerDrain()) {
+            drainsByServer.computeIfAbsent(item.real(), _ -> new HashSet<>()).add(item);
+          }
+        };
     for (SharedChange change : all()) {
+      index.accept(change.item());
       sites.add(change.item().site());
       if (hasKeepTerm || change.terms().keep() > 0) {
         relatedByOrigin.merge(change.version().origin(), change.version(), newerOf);
@@ -127,7 +137,7 @@ public record SharedChangeSet(Map<Item, SharedChange> byItem) {
     }
     var next = new LinkedHashMap<>(byItem);
     values.forEach((item, value) -> {
-      var earlier = new ArrayList<>(overlappingVersions(next, sites, item));
+      var earlier = new ArrayList<>(overlappingVersions(next, sites, drainsByServer, item));
       earlier.addAll(relatedByOrigin.values());
       if (item.isServerDrain() && byHost.containsKey(item.host())) {
         earlier.add(byHost.get(item.host()));
@@ -139,18 +149,20 @@ public record SharedChangeSet(Map<Item, SharedChange> byItem) {
       }
       next.put(item, new SharedChange(item, value, version, author, itemTerms));
       sites.add(item.site());
+      index.accept(item);
     });
     return compacted(next);
   }
 
   /** Returns the versions of all changes that overlap an item, directly or through a wildcard. */
   private static List<SharedChangeVersion> overlappingVersions(
-      Map<Item, SharedChange> changes, Set<String> sites, Item item) {
+      Map<Item, SharedChange> changes,
+      Set<String> sites,
+      Map<String, Set<Item>> drainsByServer,
+      Item item) {
     Stream<Item> items =
-        item.isForAllServices() && item.aspect() != Aspect.BLOCK
-            ? changes.keySet().stream()
-                .filter(
-                    other -> other.aspect() == item.aspect() && other.real().equals(item.real()))
+        item.isForAllServices() && item.aspect().hasTarget()
+            ? drainsByServer.getOrDefault(item.real(), Set.of()).stream()
             : sites.stream()
                 .filter(site -> site.equals(Item.ANY) || item.appliesAt(site))
                 .flatMap(site ->

@@ -13,12 +13,18 @@ import java.util.Map;
  * @param skipped the changes for its site that the director has not applied, each with the reason
  * @param planeFault why the director's data plane does not have the complete service table; empty
  *     if it has
+ * @param compactDrains whether the director's release knows {@link
+ *     SharedChange.Aspect#COMPACT_DRAIN}
  */
 public record SharedChangesReport(
-    boolean enabled, SharedChangeSet known, Map<Item, String> skipped, String planeFault) {
+    boolean enabled,
+    SharedChangeSet known,
+    Map<Item, String> skipped,
+    String planeFault,
+    boolean compactDrains) {
   /** The report of a director without {@code share_changes}. */
   public static final SharedChangesReport OFF =
-      new SharedChangesReport(false, SharedChangeSet.EMPTY, Map.of(), "");
+      new SharedChangesReport(false, SharedChangeSet.EMPTY, Map.of(), "", true);
 
   /** The reason for skipping a change of a server or service that the director does not have. */
   public static final String REASON_NOT_CONFIGURED = "it is not configured there";

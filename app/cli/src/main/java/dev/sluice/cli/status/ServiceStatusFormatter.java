@@ -182,11 +182,13 @@ public final class ServiceStatusFormatter {
     for (ServiceOverride o : report.overrides()) {
       String real = o.real();
       table.row(
-          real == null
-              ? label(o.service())
-              : ObjectNames.label(names.get(o.service() + " " + real), real)
-                  + " of "
-                  + label(o.service()),
+          o.service().equals(ServiceOverride.ALL_SERVICES)
+              ? o.labelInAllServices()
+              : real == null
+                  ? label(o.service())
+                  : ObjectNames.label(names.get(o.service() + " " + real), real)
+                      + " of "
+                      + label(o.service()),
           describeOverride(o),
           "for " + HumanUnits.since(o.since(), now),
           howToEnd(o, hosts.get(real)));

@@ -189,6 +189,9 @@ final class ServiceListLayout {
           ? HumanUnits.since(drained.since(), now)
           : HumanUnits.text(Duration.between(now, HumanUnits.parseInstant(deadline))) + " left";
     }
+    if (server.drain() != null) {
+      return HumanUnits.since(server.drain().since(), now);
+    }
     Check check = server.check();
     return check == null ? "" : HumanUnits.since(check.since(), now);
   }

@@ -23,7 +23,9 @@ final class TopDrainToggle {
    */
   static ServiceChange change(Row row, DaemonStatusSample sample) {
     RowKey rowKey = row.key();
-    boolean drained = findDrain(rowKey.service(), rowKey.server(), sample) != null;
+    boolean drained =
+        findDrain(rowKey.service(), rowKey.server(), sample) != null
+            || (row instanceof Row.OfServer(String _, Real real) && real.drain() != null);
     return ServiceChange.of(
         drained ? Operation.UNDRAIN : Operation.DRAIN,
         rowKey.server() == null ? rowKey.service() : null,

@@ -12,6 +12,8 @@ import dev.sluice.api.problem.Subject;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.override.AddressWideDrains;
 import dev.sluice.director.override.ClientBlocks;
+import dev.sluice.director.override.CompactDrain;
+import dev.sluice.director.override.CompactDrains;
 import dev.sluice.director.override.IpvsadmWeights;
 import dev.sluice.director.override.RuntimeOverrides;
 import dev.sluice.director.port.DirectorEffect;
@@ -49,7 +51,8 @@ public final class OverrideStore {
       List<ServiceOverride> overrides,
       List<SharedChange> shared,
       List<AddressOrder> addressDrains,
-      ClientBlocks blocks) {}
+      ClientBlocks blocks,
+      CompactDrains compact) {}
 
   /** Creates the store. The file is not read until {@link #load} is called. */
   public OverrideStore(Path directory) {
@@ -89,7 +92,18 @@ public final class OverrideStore {
                 .toList(),
         StoredChangeCodec.decode(file.shared()),
         addressDrains,
-        parseClientBlocks(file.blocks()));
+        parseClientBlocks(file.blocks()),
+        parseCompactDrains(file.compact()));
+  }
+
+  private static CompactDrains parseCompactDrains(@Nullable List<ServiceOverride> stored) {
+    try {
+      return new CompactDrains(
+          stored == null ? List.of() : stored.stream().map(CompactDrain::of).toList());
+    } catch (RuntimeException e) {
+      throw new IllegalArgumentException(
+          "a drain in all services is not valid: " + e.getMessage(), e);
+    }
   }
 
   private static ClientBlocks parseClientBlocks(@Nullable List<ClientBlock> stored) {
@@ -122,7 +136,9 @@ public final class OverrideStore {
     }
     var valid =
         new DirectorEffect.StoreOverrides(
-            new RuntimeOverrides(kept, added, stored.blocks), stored.shared, stored.addressDrains);
+            new RuntimeOverrides(kept, added, stored.blocks, stored.compact),
+            stored.shared,
+            stored.addressDrains);
     if (kept.size() < all.size()) {
       DamagedStateFiles.setAside(
           store.path(),
@@ -164,7 +180,8 @@ public final class OverrideStore {
                 changes,
                 next.orders().isEmpty() ? null : next.orders(),
                 overrides.blocks().size() == 0 ? null : overrides.blocks().all(),
-                BOOT_ID));
+                BOOT_ID,
+                overrides.compact().isEmpty() ? null : overrides.compact().overrides().toList()));
   }
 
   /**

@@ -133,7 +133,8 @@ class OverrideStoreTest {
     Path file = folder.resolve("overrides.json");
     var stored = ApiJson.from(ServiceOverrides.class, Files.readString(file));
     Files.writeString(
-        file, ApiJson.toJson(new ServiceOverrides(stored.overrides(), null, null, null, "other")));
+        file,
+        ApiJson.toJson(new ServiceOverrides(stored.overrides(), null, null, null, "other", null)));
     var rebooted = new Node(false);
     rebooted.load();
     assertThat(rebooted.all()).extracting(ServiceOverride::weight).containsOnlyNulls();
@@ -244,7 +245,7 @@ class OverrideStoreTest {
               block.getKey());
       Files.writeString(
           folder.resolve("overrides.json"),
-          ApiJson.toJson(new ServiceOverrides(List.of(stored), null, null, null, null)));
+          ApiJson.toJson(new ServiceOverrides(List.of(stored), null, null, null, null, null)));
       var keeper = new Node(false);
       assertThat(add(keeper, block.getKey()).refused()).contains("only allowed in the");
       keeper.load();

@@ -2,6 +2,7 @@ package dev.sluice.api.override;
 
 import io.avaje.jsonb.Json;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A stored command that drains a real server, or puts it into maintenance, without naming a
@@ -14,9 +15,12 @@ import java.util.List;
  *     shared with peers
  * @param servers the servers to which the command has already been applied, as {@code REAL of
  *     SERVICE}
+ * @param standIn true if the command and the override of its first server are only stored for
+ *     0.4.0, in place of a drain in all services; otherwise null
  */
 @Json(naming = Json.Naming.LowerUnderscore)
-public record AddressOrder(String real, String address, String value, List<String> servers) {
+public record AddressOrder(
+    String real, String address, String value, List<String> servers, @Nullable Boolean standIn) {
   public AddressOrder {
     if (real == null || address == null || value == null || servers == null) {
       throw new IllegalArgumentException("a stored command for an address is incomplete");

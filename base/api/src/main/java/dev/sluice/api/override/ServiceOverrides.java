@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param blocks the blocked client networks; null if there are none. Released versions ignore this
  *     field
  * @param boot the ID of the boot during which the file was written; null in files from before 0.4.0
+ * @param compact the drains in all services; null if there are none. 0.4.0 ignores this field
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ServiceOverrides(
@@ -21,7 +22,8 @@ public record ServiceOverrides(
     @Nullable List<StoredChange> shared,
     @Nullable List<AddressOrder> orders,
     @Nullable List<ClientBlock> blocks,
-    @Nullable String boot) {
+    @Nullable String boot,
+    @Nullable List<ServiceOverride> compact) {
   public ServiceOverrides {
     if (overrides == null) {
       throw new IllegalArgumentException("it has no list of overrides");

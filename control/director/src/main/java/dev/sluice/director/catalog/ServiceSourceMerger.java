@@ -140,10 +140,33 @@ public final class ServiceSourceMerger {
       return false;
     }
 
-    plan = withoutOverrides().withPools(overrides.applyInSite(withoutOverrides(), now.instant()));
+    Map<VirtualServer.Key, VirtualServer> pools =
+        overrides.applyInSite(withoutOverrides(), now.instant());
+    if (!overrides.compact().isEmpty()) {
+      pools = reusingUnchanged(pools);
+    }
+    plan = withoutOverrides().withPools(pools);
     nextOverrideDeadline = overrides.nextDeadline(now.instant());
     stale = false;
     return true;
+  }
+
+  /**
+   * A compact drain copies thousands of services whenever the plan is built. The other parts skip a
+   * service only if it is the same object as before.
+   */
+  @SuppressWarnings("ReferenceEquality") // a service without an override must stay the same object
+  private Map<VirtualServer.Key, VirtualServer> reusingUnchanged(
+      Map<VirtualServer.Key, VirtualServer> next) {
+    Map<VirtualServer.Key, VirtualServer> base = withoutOverrides().pools();
+    var pools = new LinkedHashMap<>(next);
+    pools.replaceAll((key, service) -> {
+      VirtualServer before = plan.pools().get(key);
+      return service != base.get(key) && before != null && service.equals(before)
+          ? before
+          : service;
+    });
+    return pools;
   }
 
   /** Returns the services that should run, except the manual ones. */

@@ -24,6 +24,9 @@ record OverrideDiff(
     Map<VirtualServer.Key, VirtualServer> after,
     List<String> serviceChanges,
     List<String> blockChanges) {
+  /** The number of services that are named for a drain in all services. */
+  private static final int MAX_COMPACT_MESSAGES = 5;
+
   static OverrideDiff of(
       RuntimeOverrides old,
       RuntimeOverrides next,
@@ -33,6 +36,11 @@ record OverrideDiff(
     Map<VirtualServer.Key, VirtualServer> before = old.applyTo(touched, now);
     Map<VirtualServer.Key, VirtualServer> after = next.applyTo(touched, now);
     var messages = new ArrayList<>(OverrideFormatter.describeDifferences(before, after));
+    if (!old.compact().equals(next.compact()) && messages.size() > MAX_COMPACT_MESSAGES) {
+      int omitted = messages.size() - MAX_COMPACT_MESSAGES;
+      messages.subList(MAX_COMPACT_MESSAGES, messages.size()).clear();
+      messages.add("and " + omitted + " more");
+    }
     messages.addAll(OverrideFormatter.deadlineChanges(old, next, baseServices));
     return new OverrideDiff(before, after, messages, old.blocks().differences(next.blocks()));
   }

@@ -102,8 +102,9 @@ final class ReplacedServiceTracker {
                 /* block= */ null));
       }
     }
-    return new RuntimeOverrides(
-        kept, overrides.added(), overrides.blocks().withoutServices(replacedAt::containsKey));
+    return overrides
+        .with(kept)
+        .withClientBlocks(overrides.blocks().withoutServices(replacedAt::containsKey));
   }
 
   /**

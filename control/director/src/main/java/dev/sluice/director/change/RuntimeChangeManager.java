@@ -17,6 +17,7 @@ import dev.sluice.director.override.AddedServerValidator;
 import dev.sluice.director.override.AddressWideDrains;
 import dev.sluice.director.override.ChangeSharingContext;
 import dev.sluice.director.override.ClientBlockEditor;
+import dev.sluice.director.override.CompactDrainStandIns;
 import dev.sluice.director.override.IpvsadmWeights;
 import dev.sluice.director.override.KnownSharedChanges;
 import dev.sluice.director.override.OverrideFormatter;
@@ -154,9 +155,13 @@ public final class RuntimeChangeManager {
   public void on(DirectorInput.ChangeInput input) {
     switch (input) {
       case DirectorInput.ChangesRestored(DirectorEffect.StoreOverrides stored) -> {
-        sources.overrides(stored.overrides());
-        shared.adopt(KnownSharedChanges.of(stored.shared()), Map.of());
-        addressDrains = stored.orders();
+        CompactDrainStandIns state =
+            new CompactDrainStandIns(
+                    stored.overrides(), KnownSharedChanges.of(stored.shared()), stored.orders())
+                .removed();
+        sources.overrides(state.overrides());
+        shared.adopt(state.known(), Map.of());
+        addressDrains = state.orders();
         appliedBasePlan = null;
       }
       case DirectorInput.ChangeRequested command -> {
@@ -344,7 +349,13 @@ public final class RuntimeChangeManager {
     String blockWarning = blockValidator.validate(changes, command.ipvs());
     SharedChangeRecorder.Result recorded =
         SharedChangeRecorder.apply(
-            before, changes, scope, baseServices(), command::service, now.instant());
+            before,
+            changes,
+            scope,
+            shared.peersKnowCompactDrains(),
+            baseServices(),
+            command::service,
+            now.instant());
     recorded =
         ClientBlockEditor.applyCommand(
             recorded, changes, baseServices(), author(request), now.instant());
@@ -460,9 +471,12 @@ public final class RuntimeChangeManager {
   private void storeIfNeeded() {
     if (needsStore) {
       needsStore = false;
+      CompactDrainStandIns state =
+          new CompactDrainStandIns(sources.overrides(), shared.known(), addressDrains)
+              .added(baseServices(), shared.scope().site());
       out.add(
           new DirectorEffect.StoreOverrides(
-              sources.overrides(), shared.known().toStoredList(), addressDrains));
+              state.overrides(), state.known().toStoredList(), state.orders()));
     }
   }
 

@@ -3,6 +3,8 @@ package dev.sluice.director.cluster;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.address.VipOwnershipTable;
 import dev.sluice.director.catalog.ServiceSourceMerger;
+import dev.sluice.director.override.OverrideValueCodec;
+import dev.sluice.director.override.ServerSelection;
 import dev.sluice.director.plan.ServiceIds;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.linux.Addresses;
@@ -79,6 +81,9 @@ public record ForwardingPeerFinder(
         services.add(ServiceIds.service(item.service()));
       } else if (item.aspect() == Aspect.BLOCK) {
         return addresses.serviceAddresses();
+      } else if (item.aspect() == Aspect.COMPACT_DRAIN) {
+        ServerSelection.of(sources.plan().pools(), null, OverrideValueCodec.serverArgument(item))
+            .forEach(id -> services.add(id.service()));
       } else {
         servers.add(item.real());
       }

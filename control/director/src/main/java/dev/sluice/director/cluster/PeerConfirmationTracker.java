@@ -163,7 +163,9 @@ final class PeerConfirmationTracker {
     if (report == null) {
       return true;
     }
-
+    if (isUnknownTo(report, change)) {
+      return change.value() != null;
+    }
     SharedChange known = report.known().effectiveChange(change.item());
     String skipReason = known == null ? null : report.skipped().get(known.item());
     return !SharedChangesReport.REASON_NOT_CONFIGURED.equals(skipReason)
@@ -172,6 +174,11 @@ final class PeerConfirmationTracker {
             || change.supersedes(known)
             || !Objects.equals(known.value(), change.value())
             || !report.planeFault().isEmpty());
+  }
+
+  /** Returns whether the peer's release skips the change, and so never confirms it. */
+  private static boolean isUnknownTo(SharedChangesReport report, SharedChange change) {
+    return change.item().aspect() == SharedChange.Aspect.COMPACT_DRAIN && !report.compactDrains();
   }
 
   long nextDeadline() {
@@ -247,6 +254,15 @@ final class PeerConfirmationTracker {
     String problem = peerChanges.planeFault().isEmpty() ? null : peerChanges.planeFault();
     for (SharedChange change : command.changes) {
 
+      if (isUnknownTo(peerChanges, change)) {
+        if (change.value() != null) {
+          problem =
+              OverrideValueCodec.label(change.item(), lookup)
+                  + " is not drained there, because its version of sluice needs an override for"
+                  + " each service, and has room for 10000; upgrade it";
+        }
+        continue;
+      }
       SharedChange peerChange = peerChanges.known().effectiveChange(change.item());
       if (peerChange == null || change.supersedes(peerChange)) {
         return unconfirmed(peer);

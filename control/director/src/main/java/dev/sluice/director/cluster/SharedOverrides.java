@@ -335,7 +335,7 @@ public final class SharedOverrides {
   public void publishAndConfirm(ClockReading now) {
     var next =
         enabled
-            ? new SharedChangesReport(true, known.set(), skipped, plane.faults())
+            ? new SharedChangesReport(true, known.set(), skipped, plane.faults(), true)
             : SharedChangesReport.OFF;
     published = next.equals(published) ? published : next;
     confirmations.reconcile(known.set(), now);
@@ -366,6 +366,14 @@ public final class SharedOverrides {
   /** Returns the scope of new changes: whether they are shared, and for which site. */
   public ChangeSharingContext scope() {
     return new ChangeSharingContext(enabled, site, known.set());
+  }
+
+  /** Returns whether all peers have reported that their release applies compact drains. */
+  public boolean peersKnowCompactDrains() {
+    return peers.all().stream()
+        .filter(peer -> !peer.isSelf())
+        .map(PeerConfirmationTracker::changesOf)
+        .allMatch(report -> report != null && report.compactDrains());
   }
 
   /** Returns the peers that changes of these items would go to. */
@@ -422,19 +430,22 @@ public final class SharedOverrides {
 
   private static String undoCommand(SharedChange change) {
     Item item = change.item();
-    String command = item.aspect() == Aspect.ADMIN ? "sluice undrain " : "sluice reset ";
+    String command = item.aspect().isDrain() ? "sluice undrain " : "sluice reset ";
     String service = item.service().contains(" ") ? "'" + item.service() + "'" : item.service();
     return item.real().isEmpty()
         ? command + "service " + service
         : command
             + "real "
-            + item.real()
+            + OverrideValueCodec.serverArgument(item)
             + (item.isForAllServices() ? "" : " --service " + service);
   }
 
   private static Subject subject(Item item, ServiceNameLookup names) {
     if (item.aspect() == Aspect.BLOCK) {
       return Subject.of(Subject.Kind.ADDRESS, item.real());
+    }
+    if (item.aspect() == Aspect.COMPACT_DRAIN) {
+      return Subject.of(Subject.Kind.SERVER, OverrideValueCodec.serverArgument(item));
     }
     return item.real().isEmpty()
         ? new Subject(

@@ -11,6 +11,7 @@ import dev.sluice.sync.DrainedServerUsage.ServerId;
 import dev.sluice.sync.DrainedServerUsage.Traffic;
 import dev.sluice.sync.machine.SyncTiming;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -123,26 +124,32 @@ final class ServerDrainProgress {
   /**
    * Determines whether the server gets new clients, and if not, why.
    *
-   * @param state the server's health, or null if no local pool has the server
+   * @param health supplies the server's health, or null if no local pool has the server
    * @param suspended whether {@code ha_suspend} has suspended its checks
    * @param excluded whether it is paused, is ejected by {@code passive_check}, or sends packets
    *     back
    * @param tableRejected whether the data plane still uses an older table
    */
   void evaluateAdmission(
-      PoolStatus.@Nullable Real state, boolean suspended, boolean excluded, boolean tableRejected) {
+      Supplier<PoolStatus.@Nullable Real> health,
+      boolean suspended,
+      boolean excluded,
+      boolean tableRejected) {
+    // The health of a drained server does not matter, and thousands of pools are slow to ask.
+    boolean isOut = config != null && config.admin() != null && !config.lastResort();
+    PoolStatus.Real state = isOut ? null : health.get();
     servesAsLastResort =
         admin() != null
             && state != null
             && state.weight() > 0
             && config != null
             && config.lastResort();
-    if (config == null || state == null) {
-      admission = Admission.ABSENT;
-      notReadyReason = "is no longer configured";
-    } else if (admin() != null) {
+    if (isOut || (admin() != null && state != null)) {
       admission = Admission.OUT;
       notReadyReason = admin() == AdminState.MAINTENANCE ? "is in maintenance" : "is drained";
+    } else if (config == null || state == null) {
+      admission = Admission.ABSENT;
+      notReadyReason = "is no longer configured";
     } else {
       notReadyReason =
           suspended

@@ -14,6 +14,8 @@ import dev.sluice.director.catalog.LeavingServers;
 import dev.sluice.director.catalog.ServiceCatalog;
 import dev.sluice.director.catalog.ServiceSourceMerger;
 import dev.sluice.director.cluster.PeerTracker;
+import dev.sluice.director.override.CompactDrain;
+import dev.sluice.director.override.CompactDrains;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.plane.PlaneLoader;
 import dev.sluice.director.plane.PlaneState;
@@ -29,6 +31,7 @@ import dev.sluice.sync.DrainedServerUsage;
 import dev.sluice.sync.DrainedServerUsage.Admission;
 import dev.sluice.sync.DrainedServerUsage.Row;
 import dev.sluice.sync.DrainedServerUsage.ServerId;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -80,6 +83,8 @@ public final class ServerDrainTracker {
   private final Map<ServerId, Long> leaseDeadlines = new LinkedHashMap<>();
   private Map<ServerId, ServerDrainProgress> watched = Map.of();
   private Set<ServerId> drainedServers = Set.of();
+  private final CompactDrainQueue compactQueue = new CompactDrainQueue();
+  private Set<ServerId> compactBatch = Set.of();
   private Set<ServerId> leavingServers = Set.of();
   private long seenLeavingVersion;
 
@@ -170,8 +175,8 @@ public final class ServerDrainTracker {
       seenAddressChanges = changes;
       updateWatchedServers(now);
       catalog.leaving().removeIf(s -> isUnused(new ServerId(s.service(), s.key())));
+      watchSetChanged |= compactQueue.removeFinished(compactBatch, this::isFinished);
     }
-
     if (now.nanos() >= nextPollNanos) {
       requestCounters(now);
     }
@@ -191,6 +196,19 @@ public final class ServerDrainTracker {
                 row -> row != null && row.servesClients() && row.admission() == Admission.READY);
   }
 
+  /** Returns whether a drained server is empty, and cannot get clients from any director. */
+  private boolean isFinished(ServerId id) {
+    ServerDrainProgress server = Objects.requireNonNull(watched.get(id));
+    return server.count.empty()
+        && server.config != null
+        && !server.config.lastResort()
+        && peerReports.reportingPeers().stream()
+            .map(peer -> peer.row(id))
+            .allMatch(row ->
+                row != null
+                    && (row.admission() == Admission.OUT || row.admission() == Admission.ABSENT));
+  }
+
   @SuppressWarnings("ReferenceEquality") // a service without an override is the same object
   private void updateFromPlan() {
     if (plan == catalog.plan()) {
@@ -200,8 +218,10 @@ public final class ServerDrainTracker {
     Map<VirtualServer.Key, VirtualServer> baseServices = sources.withoutOverrides().pools();
     drainedServers = new LinkedHashSet<>();
     drainedSince = new HashMap<>();
+    Set<String> drainedServices = new HashSet<>();
     for (ServiceOverride o : sources.overrides().all()) {
       if (o.admin() != null) {
+        drainedServices.add(o.service());
         drainedSince.put(
             o.real() == null ? o.service() : o.real() + " of " + o.service(), o.since());
       }
@@ -209,7 +229,7 @@ public final class ServerDrainTracker {
     Collection<VirtualServer> candidates =
         drainedSince.isEmpty() ? List.of() : plan.changedSince(sources.withoutOverrides());
     for (VirtualServer pool : candidates == null ? plan.pools().values() : candidates) {
-      if (pool != baseServices.get(pool.key())) {
+      if (pool != baseServices.get(pool.key()) && drainedServices.contains(pool.key().toString())) {
         pool.realServers().stream()
             .filter(server -> server.admin() != null)
             .map(server -> new ServerId(pool.key(), key(server)))
@@ -217,6 +237,7 @@ public final class ServerDrainTracker {
             .forEach(drainedServers::add);
       }
     }
+    compactQueue.update(plan.pools(), sources.overrides().compact());
     peerReports = new PeerServerUsageIndex(peerReports.snapshot(), catalog::isConfigured);
     watchSetChanged = true;
   }
@@ -250,11 +271,13 @@ public final class ServerDrainTracker {
   private void rebuildWatchSet(ClockReading now) {
     Map<ServerId, ServerDrainProgress> next = new LinkedHashMap<>();
     Map<VirtualServer.Key, Map<RealKey, RealServer>> configs = new HashMap<>();
+    compactBatch = compactQueue.batch();
     for (Set<ServerId> ids :
         List.of(
             drainedServers,
             leavingServers,
             leaseDeadlines.keySet(),
+            compactBatch,
             peerReports.requestedServers())) {
       for (ServerId id : ids) {
         ServerDrainProgress server =
@@ -306,12 +329,16 @@ public final class ServerDrainTracker {
   }
 
   private void updateWatchedServers(ClockReading now) {
+    Set<InetAddress> hosts = new HashSet<>();
+    watched.keySet().forEach(id -> hosts.add(id.server().address()));
     Map<ServerId, DataPlane.RealCounters> countersByServer = new HashMap<>();
     for (DataPlane.ServiceCounters service :
         counters == null ? List.<DataPlane.ServiceCounters>of() : counters) {
-      service
-          .reals()
-          .forEach(real -> countersByServer.put(new ServerId(service.key(), real.key()), real));
+      for (DataPlane.RealCounters real : service.reals()) {
+        if (hosts.contains(real.key().address())) {
+          countersByServer.put(new ServerId(service.key(), real.key()), real);
+        }
+      }
     }
     Map<VirtualServer.Key, Map<RealKey, PoolStatus.Real>> states = new HashMap<>();
     var rows = new ArrayList<Row>(watched.size());
@@ -337,7 +364,7 @@ public final class ServerDrainTracker {
           pool != null && serves(id.service()), peerReports.servingPeers(id).keySet(), now);
       server.forwardingFailure = pool == null ? null : forwardingFailure(id.service());
       server.evaluateAdmission(
-          states.computeIfAbsent(id.service(), this::serverStates).get(id.server()),
+          () -> states.computeIfAbsent(id.service(), this::serverStates).get(id.server()),
           isSuspended(id),
           catalog.isEjected(id.service(), id.server())
               || catalog.paused(id.service()).containsKey(id.server())
@@ -346,6 +373,7 @@ public final class ServerDrainTracker {
       Row row =
           server.toRow(
               drainedServers.contains(id)
+                  || compactBatch.contains(id)
                   || leavingServers.contains(id)
                   || leaseDeadlines.containsKey(id));
       server.updateCount(ClusterConnectionCount.of(row, peerReports, server.stranded), now);
@@ -421,7 +449,7 @@ public final class ServerDrainTracker {
     if (watched.isEmpty()) {
       return ClockReading.NEVER;
     }
-    return counters != null ? 0 : nextPollNanos;
+    return counters != null || watchSetChanged ? 0 : nextPollNanos;
   }
 
   /** Returns the report on the watched servers that the peers receive. */
@@ -431,9 +459,21 @@ public final class ServerDrainTracker {
 
   /** Returns the progress of a server's drain, or null if no operator has drained the server. */
   public @Nullable ServerDrain drainStatus(VirtualServer.Key pool, RealKey key) {
-    ServerDrainProgress server =
-        drainedServers.isEmpty() ? null : watched.get(new ServerId(pool, key));
-    String began = server == null ? null : drainedSince(server.id);
+    CompactDrains compact = sources.overrides().compact();
+    if (drainedServers.isEmpty() && !compact.hasAddress(key.address())) {
+      return null;
+    }
+    var id = new ServerId(pool, key);
+    ServerDrainProgress server = watched.get(id);
+    String began = drainedServers.contains(id) ? drainedSince(id) : null;
+    if (began == null && compact.hasAddress(key.address())) {
+      RealServer config = configuredServer(id);
+      CompactDrain drain = config == null ? null : compact.find(pool, config);
+      began = drain == null ? null : drain.override().since();
+      if (server == null || !compactQueue.contains(id)) {
+        server = compactQueue.unwatched(id, config);
+      }
+    }
     if (server == null || server.admin() == null || began == null) {
       return null;
     }
@@ -445,6 +485,16 @@ public final class ServerDrainTracker {
                 : DrainState.DRAINING;
     Boolean lastResort = (server.config != null && server.config.lastResort()) ? true : null;
     return new ServerDrain(state, began, server.count.connections(), null, lastResort);
+  }
+
+  private @Nullable RealServer configuredServer(ServerId id) {
+    ServicePool pool = catalog.pool(id.service());
+    for (RealServer server : pool == null ? List.<RealServer>of() : pool.config().realServers()) {
+      if (server.port() == id.server().port() && server.address().equals(id.server().address())) {
+        return server;
+      }
+    }
+    return null;
   }
 
   /**

@@ -2,8 +2,11 @@ package dev.sluice.director.drift;
 
 import dev.sluice.api.config.DriftAnswer.Difference;
 import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.catalog.ServiceSourceMerger;
+import dev.sluice.director.override.CompactDrain;
+import dev.sluice.director.override.CompactDrains;
 import dev.sluice.linux.Addresses;
 import dev.sluice.sync.ServiceDigests.Setting;
 import java.util.Collection;
@@ -45,7 +48,7 @@ final class CrossSiteDrainComparer {
    * real_server}, and the server's drain state as its value.
    */
   List<Setting> buildList(List<Setting> remote) {
-    Map<ServerRef, String> localStates = localDrainStates();
+    Map<ServerRef, String> localStates = localDrainStates(remote);
     Set<ServerRef> servers = new LinkedHashSet<>(localStates.keySet());
     remote.stream()
         .filter(s -> !s.value().equals(IN_SERVICE))
@@ -63,7 +66,7 @@ final class CrossSiteDrainComparer {
 
   /** Returns the servers in a peer's list that this director also has, but in another state. */
   List<Difference> differences(List<Setting> remote) {
-    Map<ServerRef, String> localStates = localDrainStates();
+    Map<ServerRef, String> localStates = localDrainStates(remote);
     List<Setting> differing =
         remote.stream()
             .filter(s -> !s.value().equals(localStates.getOrDefault(ServerRef.of(s), IN_SERVICE)))
@@ -84,18 +87,41 @@ final class CrossSiteDrainComparer {
 
   /**
    * Returns the state of each server that is drained or in maintenance here. A drain of a whole
-   * service is left out, because it applies only within its site.
+   * service is left out, because it applies only within its site. A compact drain is only included
+   * for the servers that a peer has listed, because it may cover thousands of services.
    */
-  private Map<ServerRef, String> localDrainStates() {
+  private Map<ServerRef, String> localDrainStates(List<Setting> remote) {
     Map<ServerRef, String> states = new LinkedHashMap<>();
+    CompactDrains compact = sources.overrides().compact();
+    if (!compact.isEmpty() && !remote.isEmpty()) {
+      Set<ServerRef> listed =
+          remote.stream()
+              .filter(s -> !s.value().equals(IN_SERVICE))
+              .map(ServerRef::of)
+              .collect(Collectors.toSet());
+      Set<String> services = listed.stream().map(ServerRef::service).collect(Collectors.toSet());
+      for (VirtualServer service : sources.plan().pools().values()) {
+        String name = service.key().toString();
+        for (RealServer real :
+            services.contains(name) ? service.realServers() : List.<RealServer>of()) {
+          CompactDrain drain = compact.find(service.key(), real);
+          var ref = new ServerRef(name, Addresses.endpoint(real.address(), real.port()));
+          if (drain != null && listed.contains(ref)) {
+            states.put(ref, describe(drain.override()));
+          }
+        }
+      }
+    }
     for (ServiceOverride override : sources.overrides().all()) {
       if (override.real() != null && override.admin() != null) {
-        states.put(
-            new ServerRef(override.service(), override.real()),
-            override.admin().equals("maintenance") ? "in maintenance" : "drained");
+        states.put(new ServerRef(override.service(), override.real()), describe(override));
       }
     }
     return states;
+  }
+
+  private static String describe(ServiceOverride drain) {
+    return "maintenance".equals(drain.admin()) ? "in maintenance" : "drained";
   }
 
   /** Returns those of the given servers that this director has. */

@@ -74,11 +74,11 @@ public final class AddressWideDrains {
     List<String> selectors =
         changes.stream()
             .filter(c -> c.operation() == Operation.DRAIN || c.operation() == Operation.MAINTENANCE)
-            .filter(c -> c.service() == null)
+            .filter(c -> c.service() == null && !after.compact().holds(c))
             .map(ServiceChange::real)
             .toList();
     List<AddressOrder> next = new ArrayList<>(drains);
-    next.removeIf(drain -> changes.stream().anyMatch(change -> isEndedBy(change, drain)));
+    next.removeIf(drain -> changes.stream().anyMatch(change -> isEndedBy(change, drain, after)));
     if (selectors.isEmpty()) {
       return next;
     }
@@ -86,8 +86,8 @@ public final class AddressWideDrains {
     Map<String, ServiceOverride> overrides = index(after);
     // Use the command's final result, because a later change in the same command may have undrained
     // a server, or added one.
-    Map<VirtualServer.Key, VirtualServer> old = before.applyTo(baseServices, now);
-    Map<VirtualServer.Key, VirtualServer> running = after.applyTo(baseServices, now);
+    Map<VirtualServer.Key, VirtualServer> old = before.applyExceptCompact(baseServices, now);
+    Map<VirtualServer.Key, VirtualServer> running = after.applyExceptCompact(baseServices, now);
     for (String selector : selectors) {
       Map<String, String> values = new LinkedHashMap<>();
       Map<String, List<String>> servers = new HashMap<>();
@@ -111,14 +111,18 @@ public final class AddressWideDrains {
       next.removeIf(drain -> drain.real().equals(selector));
       values.forEach((host, value) ->
           next.addFirst(
-              new AddressOrder(selector, host, value, servers.getOrDefault(host, List.of()))));
+              new AddressOrder(
+                  selector, host, value, servers.getOrDefault(host, List.of()), null)));
     }
     return next;
   }
 
-  private static boolean isEndedBy(ServiceChange change, AddressOrder drain) {
+  private static boolean isEndedBy(
+      ServiceChange change, AddressOrder drain, RuntimeOverrides after) {
     String real = change.real();
-    return (change.operation() == Operation.UNDRAIN || change.operation() == Operation.RESET)
+    return (change.operation() == Operation.UNDRAIN
+            || change.operation() == Operation.RESET
+            || after.compact().holds(change))
         && change.service() == null
         && (real == null
             || real.equals(drain.real())
@@ -145,7 +149,7 @@ public final class AddressWideDrains {
             drains.stream()
                 .map(drain -> ServerInService.parseAddress(drain.address()))
                 .collect(Collectors.toSet()),
-            before.applyTo(baseServices, now).values());
+            before.applyExceptCompact(baseServices, now).values());
     List<AddressOrder> next = new ArrayList<>();
     List<Item> covered = new ArrayList<>();
     for (AddressOrder drain : drains) {
@@ -170,15 +174,14 @@ public final class AddressWideDrains {
         }
       }
       next.add(
-          new AddressOrder(drain.real(), drain.address(), drain.value(), List.copyOf(servers)));
+          new AddressOrder(
+              drain.real(), drain.address(), drain.value(), List.copyOf(servers), null));
     }
-    return new Result(
-        new RuntimeOverrides(List.copyOf(all.values()), before.added(), before.blocks()),
-        next,
-        covered);
+    return new Result(before.with(List.copyOf(all.values())), next, covered);
   }
 
-  private static Map<String, ServiceOverride> index(RuntimeOverrides overrides) {
+  /** Returns the overrides by {@code SERVER of SERVICE}. */
+  static Map<String, ServiceOverride> index(RuntimeOverrides overrides) {
     Map<String, ServiceOverride> all = new LinkedHashMap<>();
     overrides.all().forEach(o -> all.put(o.real() + " of " + o.service(), o));
     return all;

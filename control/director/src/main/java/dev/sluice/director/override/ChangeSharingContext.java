@@ -42,9 +42,9 @@ public record ChangeSharingContext(boolean shared, String site, SharedChangeSet 
     return new Item(site, o.service(), Objects.requireNonNullElse(o.real(), ""), aspect);
   }
 
-  /** Returns whether an item is about a service or server of this site. A client block is not. */
+  /** Returns whether an item is about one service or server of this site. */
   boolean isAboutLocalServices(Item item) {
-    return item.aspect() != Aspect.BLOCK && item.appliesAt(site);
+    return item.aspect().hasTarget() && item.appliesAt(site);
   }
 
   /**
@@ -66,6 +66,13 @@ public record ChangeSharingContext(boolean shared, String site, SharedChangeSet 
     if (item.aspect() == Aspect.BLOCK) {
       return List.of();
     }
+    if (item.aspect() == Aspect.COMPACT_DRAIN) {
+      return serversOf(change, services).stream()
+          .map(DrainedServerUsage.ServerId::service)
+          .distinct()
+          .map(key -> Objects.requireNonNull(services.get(key)))
+          .toList();
+    }
     List<Item> targets =
         item.isForAllServices()
             ? drainItemsFor(services.values(), Set.of(item.real()))
@@ -80,7 +87,16 @@ public record ChangeSharingContext(boolean shared, String site, SharedChangeSet 
   /** Returns the servers of these services to which a change applies. */
   public List<DrainedServerUsage.ServerId> serversOf(
       SharedChange change, Map<VirtualServer.Key, VirtualServer> services) {
-    String real = change.item().real();
+    Item item = change.item();
+    if (item.aspect() == Aspect.COMPACT_DRAIN) {
+      InetAddress address = CompactDrain.addressOf(item);
+      return change.equals(known.effectiveChange(item))
+          ? ServerSelection.of(services, null, CompactDrain.selectorOf(item)).stream()
+              .filter(id -> id.server().address().equals(address))
+              .toList()
+          : List.of();
+    }
+    String real = item.real();
     return servicesDecidedBy(change, services).stream()
         .flatMap(service ->
             ServerSelection.of(services, service.key().toString(), real.isEmpty() ? null : real)

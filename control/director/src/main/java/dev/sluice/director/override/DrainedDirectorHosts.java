@@ -40,10 +40,11 @@ public final class DrainedDirectorHosts {
   }
 
   private static boolean isDrained(RuntimeOverrides overrides, InetAddress server) {
-    return overrides.redacted().stream()
-        .anyMatch(o ->
-            o.admin() != null
-                && o.real() != null
-                && ServiceIds.server(o.real()).address().equals(server));
+    return overrides.compact().hasAddress(server)
+        || overrides.all().stream()
+            .anyMatch(o ->
+                o.admin() != null
+                    && o.real() != null
+                    && ServiceIds.server(o.real()).address().equals(server));
   }
 }

@@ -38,7 +38,7 @@ public final class IpvsadmWeights {
         o.service().equals(change.service()) && o.real() != null && o.real().equals(change.real())
             ? o.withWeight(o.weight(), fileWeight(o, overrides, base))
             : o);
-    return new RuntimeOverrides(all, overrides.added(), overrides.blocks());
+    return overrides.with(all);
   }
 
   /** Removes the weights that have ended. A shared weight that one has hidden applies again. */
@@ -63,7 +63,7 @@ public final class IpvsadmWeights {
         kept.add(o.withWeight(null, null));
       }
     }
-    return new Remaining(new RuntimeOverrides(kept, overrides.added(), overrides.blocks()), rest);
+    return new Remaining(overrides.with(kept), rest);
   }
 
   private static boolean hasEnded(

@@ -104,7 +104,7 @@ public record KnownSharedChanges(SharedChangeSet set, Map<Item, SharedChangeVers
         SharedDrainExtender.missingCopies(
             new ChangeSharingContext(true, site, set),
             before,
-            () -> first.result.overrides().applyTo(baseServices, now).values());
+            () -> first.result.overrides().applyExceptCompact(baseServices, now).values());
     return copies.isEmpty()
         ? first
         : with(set.merged(copies)).applyOnce(before, site, baseServices, now);

@@ -99,7 +99,7 @@ public record MinHealthyServersRule(
     return awaited.isEmpty()
         ? List.of()
         : merged.all().stream()
-            .filter(c -> c.item().aspect() == Aspect.ADMIN && c.value() == null)
+            .filter(c -> c.item().aspect().isDrain() && c.value() == null)
             .filter(c -> scope.serversOf(c, running).stream().anyMatch(awaited::contains))
             .toList();
   }
@@ -184,7 +184,7 @@ public record MinHealthyServersRule(
    */
   private static boolean mayTakeServerOut(SharedChange change) {
     return switch (change.item().aspect()) {
-      case ADMIN -> change.value() != null;
+      case ADMIN, COMPACT_DRAIN -> change.value() != null;
       case BLOCK -> false;
       case WEIGHT -> "0".equals(change.value());
       case PRESENCE ->
@@ -231,6 +231,7 @@ public record MinHealthyServersRule(
     return scope.servicesDecidedBy(change, running).stream()
         .filter(service ->
             item.real().isEmpty()
+                || item.aspect() == Aspect.COMPACT_DRAIN
                 || removes
                     != AddedServerValidator.hasServer(
                         service, ServiceSelectors.parseEndpoint(item.real(), 0)))

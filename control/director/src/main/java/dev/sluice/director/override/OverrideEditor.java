@@ -7,6 +7,7 @@ import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
+import dev.sluice.sync.SharedChange.Aspect;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -21,6 +22,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +41,15 @@ import org.jspecify.annotations.Nullable;
 public final class OverrideEditor {
   /** The maximum number of overrides. Any more belong in the configuration file. */
   private static final int MAX_OVERRIDES = 10_000;
+
+  /** A server in more services than this gets a {@link CompactDrain}. */
+  static final int MANY_SERVICES = 100;
+
+  /**
+   * An undrain or reset of more targets than this only ends the overrides that exist. Otherwise its
+   * tombstones would displace those that the peers still need.
+   */
+  static final int MAX_BLIND_TARGETS = 1_000;
 
   private final Map<VirtualServer.Key, VirtualServer> baseServices;
 
@@ -62,6 +74,11 @@ public final class OverrideEditor {
   /** The blocked client networks, which are passed through unchanged. */
   private final ClientBlocks blocks;
 
+  private CompactDrains compact;
+
+  /** Whether every director that is to get the changes knows compact drains. */
+  private boolean compactIsKnown = true;
+
   private OverrideEditor(
       RuntimeOverrides before,
       Map<VirtualServer.Key, VirtualServer> baseServices,
@@ -73,6 +90,7 @@ public final class OverrideEditor {
     before.all().forEach(o -> overrides.put(mapKey(o.service(), o.real()), o));
     this.added = new HashMap<>(before.added());
     this.blocks = before.blocks();
+    this.compact = before.compact();
   }
 
   /**
@@ -88,7 +106,7 @@ public final class OverrideEditor {
       Map<VirtualServer.Key, VirtualServer> baseServices,
       Function<String, VirtualServer> blockParser,
       Instant now) {
-    return apply(before, changes, baseServices, blockParser, now, (_, _) -> {});
+    return apply(before, changes, baseServices, blockParser, now, true, (_, _) -> {});
   }
 
   /**
@@ -101,9 +119,11 @@ public final class OverrideEditor {
       Map<VirtualServer.Key, VirtualServer> baseServices,
       Function<String, VirtualServer> blockParser,
       Instant now,
+      boolean compactIsKnown,
       BiConsumer<VirtualServer.Key, @Nullable String> listener) {
     var editor = new OverrideEditor(before, baseServices, blockParser, now);
     editor.edited = listener;
+    editor.compactIsKnown = compactIsKnown;
     changes.forEach(editor::apply);
     return editor.result();
   }
@@ -113,7 +133,11 @@ public final class OverrideEditor {
   }
 
   private RuntimeOverrides result() {
-    return new RuntimeOverrides(List.copyOf(overrides.values()), added, blocks);
+    return new RuntimeOverrides(List.copyOf(overrides.values()), added, blocks, compact);
+  }
+
+  private Map<VirtualServer.Key, VirtualServer> running() {
+    return result().applyExceptCompact(baseServices, now);
   }
 
   private void apply(ServiceChange change) {
@@ -143,14 +167,14 @@ public final class OverrideEditor {
               "a deadline must be at least one second, not " + seconds);
         }
         String deadline = seconds == null ? null : now.plusSeconds(seconds).toString();
-        editAdminState(
+        takeOut(
             change,
             o ->
                 edited(o, o.weight(), "drain", deadline, deadline == null ? null : then)
                     .withLastResort(change.lastResort() != null));
       }
       case MAINTENANCE ->
-          editAdminState(
+          takeOut(
               change,
               o -> edited(o, o.weight(), "maintenance", /* deadline= */ null, /* then= */ null));
       case UNDRAIN -> {
@@ -158,6 +182,7 @@ public final class OverrideEditor {
         if (change.real() == null) {
           editSelectedServers(change, this::undrained);
         }
+        compact = compact.without(change, this::running);
       }
       case ADD -> add(change);
       case REMOVE -> remove(change);
@@ -207,7 +232,52 @@ public final class OverrideEditor {
         o.block(),
         /* name= */ null,
         o.lastResort(),
-        o.fileWeight());
+        o.fileWeight(),
+        /* except= */ null);
+  }
+
+  /**
+   * Makes a drain or maintenance. It is compact if the server is in many services, or if an
+   * override for each of them does not fit. A peer with 0.4.0 only applies the latter, so they are
+   * preferred while a peer may have that release.
+   */
+  private void takeOut(ServiceChange change, UnaryOperator<ServiceOverride> edit) {
+    List<ServerInService> selected =
+        CompactDrains.isDrainInAllServices(change)
+            ? ServerInService.selectedBy(change, running())
+            : List.of();
+    long more = selected.stream().filter(member -> overrideOf(member) == null).count();
+    boolean isCompact =
+        (!selected.isEmpty() && compact.holds(change))
+            || (selected.size() > MANY_SERVICES && compactIsKnown)
+            || (selected.size() > 1 && overrides.size() + more > MAX_OVERRIDES);
+    if (!isCompact) {
+      editAdminState(change, edit);
+      return;
+    }
+    ServiceOverride state = edit.apply(OverrideFactory.empty("", null, now));
+    String value = Objects.requireNonNull(OverrideValueCodec.encode(state, Aspect.ADMIN));
+    List<CompactDrain> drains =
+        selected.stream()
+            .map(member -> member.server().address())
+            .distinct()
+            .map(address -> CompactDrain.item(CompactDrains.selector(change), address))
+            .map(item -> CompactDrain.of(item, value, state.lastResort() != null, now))
+            .toList();
+    compact = compact.without(change, this::running).with(drains);
+    // A server's own drain takes precedence, so it must get the new state too.
+    selected.stream().filter(this::hasOwnDrain).forEach(member -> edit(member, edit));
+  }
+
+  private @Nullable ServiceOverride overrideOf(ServerInService member) {
+    return overrides.isEmpty()
+        ? null
+        : overrides.get(
+            mapKey(member.service().toString(), ServiceSelectors.serverId(member.server())));
+  }
+
+  private boolean hasOwnDrain(ServerInService member) {
+    return OverrideValueCodec.encode(overrideOf(member), Aspect.ADMIN) != null;
   }
 
   /**
@@ -233,7 +303,7 @@ public final class OverrideEditor {
 
   private boolean selectsServerOf(ServiceChange change, ServiceOverride o) {
     VirtualServer.Key key = ServiceSelectors.parseServiceId(o.service());
-    VirtualServer service = result().applyTo(baseServices, now).get(key);
+    VirtualServer service = running().get(key);
     return (change.service() == null || matchesService(change.service(), key))
         && service != null
         && service.realServers().stream()
@@ -243,13 +313,21 @@ public final class OverrideEditor {
   /** Edits the override of every server that the change selects, and throws if there is none. */
   private void editSelectedServers(ServiceChange change, UnaryOperator<ServiceOverride> edit) {
     String real = change.real();
-    var matches = new ArrayList<Runnable>();
+    var matches = new ArrayList<ServerInService>();
     ServiceSelectors.forEachServer(
         selectServices(change.service()),
         real,
-        (service, server) ->
-            matches.add(() -> edit(service.key(), ServiceSelectors.serverId(server), edit)));
-    matches.forEach(Runnable::run);
+        (service, server) -> matches.add(new ServerInService(service.key(), server)));
+    if (change.operation() == Operation.UNDRAIN && matches.size() > MAX_BLIND_TARGETS) {
+      // The first server always stays, so that the peers have a change to confirm. Whole servers
+      // stay, because the undrain of a server in all its services is a single shared change.
+      Set<String> servers =
+          Stream.concat(matches.stream().limit(1), matches.stream().filter(this::hasOwnDrain))
+              .map(member -> ServiceSelectors.serverId(member.server()))
+              .collect(Collectors.toSet());
+      matches.removeIf(member -> !servers.contains(ServiceSelectors.serverId(member.server())));
+    }
+    matches.forEach(member -> edit(member, edit));
     if (matches.isEmpty()) {
       throw new IllegalArgumentException(
           real == null
@@ -267,7 +345,7 @@ public final class OverrideEditor {
    * there is none.
    */
   private List<VirtualServer> selectServices(@Nullable String name) {
-    Map<VirtualServer.Key, VirtualServer> running = result().applyTo(baseServices, now);
+    Map<VirtualServer.Key, VirtualServer> running = running();
     List<VirtualServer> services =
         name == null ? List.copyOf(running.values()) : ServiceSelectors.findServices(running, name);
     if (services.isEmpty()) {
@@ -295,6 +373,10 @@ public final class OverrideEditor {
     return services.getFirst();
   }
 
+  private void edit(ServerInService member, UnaryOperator<ServiceOverride> update) {
+    edit(member.service(), ServiceSelectors.serverId(member.server()), update);
+  }
+
   /**
    * Replaces or creates the override of a service or server. An override that no longer overrides
    * anything is removed.
@@ -313,10 +395,11 @@ public final class OverrideEditor {
     }
     if (before == null && overrides.size() >= MAX_OVERRIDES) {
       throw new IllegalArgumentException(
-          "there are "
+          "this command would make more than "
               + MAX_OVERRIDES
-              + " runtime overrides: move some into the configuration file, and 'sluice reset'"
-              + " them");
+              + " runtime overrides, one for each server in each service: make the change in the"
+              + " configuration file, name fewer services with --service, or 'sluice reset' other"
+              + " overrides. A drain without --service has no such limit");
     }
     overrides.put(
         name,
@@ -329,7 +412,7 @@ public final class OverrideEditor {
       if (block == null) {
         throw new IllegalArgumentException("add: which server, or which virtual_server block?");
       }
-      Map<VirtualServer.Key, VirtualServer> running = result().applyTo(baseServices, now);
+      Map<VirtualServer.Key, VirtualServer> running = running();
       VirtualServer service = blockParser.apply(block);
       if (running.containsKey(service.key())) {
         throw new IllegalArgumentException(
@@ -421,7 +504,9 @@ public final class OverrideEditor {
                 && (real == null
                     || ServiceSelectors.matches(
                         real, o, baseServiceOf(ServiceSelectors.parseServiceId(o.service()))));
-    boolean matches = overrides.values().removeIf(selected);
+    CompactDrains before = compact;
+    compact = compact.without(change, this::running);
+    boolean matches = overrides.values().removeIf(selected) || !compact.equals(before);
     if (!matches && (service != null || real != null)) {
       throw new IllegalArgumentException(
           "there is no runtime override for "

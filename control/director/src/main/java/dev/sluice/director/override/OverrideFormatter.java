@@ -11,6 +11,7 @@ import dev.sluice.linux.ObjectNames;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -53,8 +54,21 @@ public final class OverrideFormatter {
   }
 
   private static List<String> describeDifferences(VirtualServer before, VirtualServer after) {
-    Map<String, RealServer> old = byName(before);
-    Map<String, RealServer> current = byName(after);
+    // Servers that are equal and at the same position need no name, which is slow to build.
+    List<RealServer> left = new ArrayList<>();
+    List<RealServer> right = new ArrayList<>();
+    for (int i = 0; i < Math.max(before.realServers().size(), after.realServers().size()); i++) {
+      RealServer a = i < before.realServers().size() ? before.realServers().get(i) : null;
+      RealServer b = i < after.realServers().size() ? after.realServers().get(i) : null;
+      if (a != null && !a.equals(b)) {
+        left.add(a);
+      }
+      if (b != null && !b.equals(a)) {
+        right.add(b);
+      }
+    }
+    Map<String, RealServer> old = byName(left);
+    Map<String, RealServer> current = byName(right);
     var found = new ArrayList<String>();
     old.forEach((name, server) -> {
       String change = describeServerChange(server, current.get(name));
@@ -83,9 +97,9 @@ public final class OverrideFormatter {
     return found;
   }
 
-  private static Map<String, RealServer> byName(VirtualServer service) {
+  private static Map<String, RealServer> byName(List<RealServer> reals) {
     var servers = new LinkedHashMap<String, RealServer>();
-    service.realServers().forEach(r -> servers.put(ServiceSelectors.serverId(r), r));
+    reals.forEach(r -> servers.put(ServiceSelectors.serverId(r), r));
     return servers;
   }
 
@@ -127,8 +141,9 @@ public final class OverrideFormatter {
    */
   public static Stream<String> absentTargets(
       RuntimeOverrides overrides, Map<VirtualServer.Key, VirtualServer> baseServices) {
-    return overrides.all().stream()
-        .filter(o -> !overrides.hasTarget(o, baseServices))
+    return Stream.concat(
+            overrides.all().stream().filter(o -> !overrides.hasTarget(o, baseServices)),
+            overrides.compact().retain(d -> !overrides.hasTarget(d, baseServices)).overrides())
         .map(o -> targetLabel(o, baseServices));
   }
 
@@ -156,7 +171,7 @@ public final class OverrideFormatter {
                 + "' removes the override");
         continue;
       }
-      RealServer server = byName(service).get(real);
+      RealServer server = byName(service.realServers()).get(real);
       String description = describeOverride(o, server);
       if (server != null && !description.isEmpty()) {
         Integer weight = o.weight();
@@ -172,6 +187,17 @@ public final class OverrideFormatter {
                 + "' removes the override");
       }
     }
+    overrides
+        .compact()
+        .retain(drain -> drain.selectsAny(baseServices.values()))
+        .overrides()
+        .forEach(o ->
+            lines.add(
+                "%s %s; '%s' removes the override"
+                    .formatted(
+                        targetLabel(o, baseServices),
+                        "drain".equals(o.admin()) ? "stays drained" : "stays in maintenance",
+                        undoCommand(o, true))));
     return lines;
   }
 
@@ -201,6 +227,9 @@ public final class OverrideFormatter {
    */
   public static String targetLabel(
       ServiceOverride o, Map<VirtualServer.Key, VirtualServer> services) {
+    if (o.service().equals(ServiceOverride.ALL_SERVICES)) {
+      return o.labelInAllServices();
+    }
     String real = o.real();
     ServiceAndServerNames names =
         ServiceAndServerNames.of(
@@ -228,13 +257,16 @@ public final class OverrideFormatter {
         o ->
             targetLabel(
                 o,
-                after.added().containsKey(ServiceIds.service(o.service()))
+                !o.service().equals(ServiceOverride.ALL_SERVICES)
+                        && after.added().containsKey(ServiceIds.service(o.service()))
                     ? after.added()
                     : baseServices);
     var found = new ArrayList<String>();
-    for (ServiceOverride o : after.all()) {
+    Set<ServiceOverride> earlier = new LinkedHashSet<>(before.redacted());
+    List<ServiceOverride> later = after.redacted();
+    for (ServiceOverride o : later) {
       Then then = o.then();
-      if (then != null && !before.all().contains(o)) {
+      if (then != null && !earlier.contains(o)) {
         found.add(
             "connections to "
                 + name.apply(o)
@@ -249,12 +281,12 @@ public final class OverrideFormatter {
     // A repeated drain replaces the first one, so a drain without a deadline lifts an earlier
     // deadline.
     Set<List<String>> unlimited = new HashSet<>();
-    for (ServiceOverride o : after.all()) {
+    for (ServiceOverride o : later) {
       if (o.then() == null && "drain".equals(o.admin())) {
         unlimited.add(List.of(o.service(), String.valueOf(o.real())));
       }
     }
-    for (ServiceOverride o : before.all()) {
+    for (ServiceOverride o : earlier) {
       if (o.then() != null
           && o.then() != Then.KEEP
           && unlimited.contains(List.of(o.service(), String.valueOf(o.real())))) {

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * WEIGHT    5
  * ADMIN     maintenance | drain [DEADLINE keep|reset|drop]
  * BLOCK     forever | the client block's end, in milliseconds since 1970
+ * COMPACT_DRAIN  as ADMIN, and a further line for each exception
  * </pre>
  *
  * <p>This class also validates and describes shared changes. The values come from peers, so they
@@ -55,7 +56,7 @@ public final class OverrideValueCodec {
     }
     Then then = o.then();
     return switch (aspect) {
-      case BLOCK -> null;
+      case BLOCK, COMPACT_DRAIN -> null;
       case WEIGHT -> o.weight() == null ? null : o.weight().toString();
       case ADMIN ->
           then == null ? o.admin() : o.admin() + " " + o.deadline() + " " + then.wireName();
@@ -101,7 +102,8 @@ public final class OverrideValueCodec {
         added && isService ? presence : null,
         presence != null && added && !isService ? parseName(presence) : null,
         before == null ? null : before.lastResort(),
-        before == null || item.aspect() == Aspect.WEIGHT ? null : before.fileWeight());
+        before == null || item.aspect() == Aspect.WEIGHT ? null : before.fileWeight(),
+        /* except= */ null);
   }
 
   /**
@@ -154,13 +156,15 @@ public final class OverrideValueCodec {
       if (value != null && change.endMillis() != Long.MAX_VALUE) {
         return Long.toString(Math.max(0, Math.addExact(change.endMillis(), millis)));
       }
-      Admin admin = change.item().aspect() == Aspect.ADMIN ? parseAdmin(value) : null;
-      if (admin != null && admin.deadline != null && admin.then != null) {
+      String state = value == null ? "" : value.split(CompactDrain.SEPARATOR, -1)[0];
+      Admin admin = value != null && change.item().aspect().isDrain() ? parseAdmin(state) : null;
+      if (value != null && admin != null && admin.deadline != null && admin.then != null) {
         return admin.state
             + " "
             + Instant.parse(admin.deadline).plusSeconds(Math.round(millis / 1e3))
             + " "
-            + admin.then.wireName();
+            + admin.then.wireName()
+            + value.substring(state.length());
       }
     } catch (IllegalArgumentException | ArithmeticException | DateTimeException _) {
       // An invalid value stays as it is, and is reported when the change is applied.
@@ -200,6 +204,9 @@ public final class OverrideValueCodec {
     if (item.aspect() == Aspect.BLOCK) {
       return ClientBlockEditor.isValid(item);
     }
+    if (item.aspect() == Aspect.COMPACT_DRAIN) {
+      return isValidCompactDrain(item);
+    }
     boolean isServerItem = !item.real().isEmpty();
     boolean mayApplyToAllSites = isServerItem && item.aspect() == Aspect.ADMIN;
     boolean allSites = item.site().equals(Item.ANY);
@@ -222,6 +229,21 @@ public final class OverrideValueCodec {
     }
   }
 
+  private static boolean isValidCompactDrain(Item item) {
+    try {
+      String selector = CompactDrain.selectorOf(item);
+      return (ServiceSelectors.isAddress(selector) || ObjectNames.validationError(selector) == null)
+          && CompactDrain.of(item, "drain", false, Instant.EPOCH).item().equals(item);
+    } catch (IllegalArgumentException _) {
+      return false;
+    }
+  }
+
+  /** Returns the server of a drain's item as a command names it. */
+  public static String serverArgument(Item item) {
+    return item.aspect() == Aspect.COMPACT_DRAIN ? CompactDrain.selectorOf(item) : item.real();
+  }
+
   /**
    * Describes a shared change for the operator. The text of an added {@code virtual_server} block
    * is left out, because it may contain passwords.
@@ -239,7 +261,7 @@ public final class OverrideValueCodec {
     String value = change.value();
     String what =
         switch (change.item().aspect()) {
-          case ADMIN ->
+          case ADMIN, COMPACT_DRAIN ->
               value == null ? "undrain" : value.startsWith("drain") ? "drain" : "maintenance";
           case WEIGHT ->
               value == null
@@ -263,8 +285,8 @@ public final class OverrideValueCodec {
 
   /** Returns the label of an item's server or service, including their configured names. */
   public static String label(Item item, ServiceNameLookup names) {
-    if (item.aspect() == Aspect.BLOCK) {
-      return item.subject();
+    if (!item.aspect().hasTarget()) {
+      return serverArgument(item);
     }
     ServiceAndServerNames serverNames =
         names.ofIds(item.service(), item.real().isEmpty() ? null : item.real());

@@ -11,6 +11,7 @@ import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,12 +30,16 @@ import org.jspecify.annotations.Nullable;
  * @param added the services that were added at runtime, parsed from their {@code virtual_server}
  *     blocks
  * @param blocks the blocked client networks
+ * @param compact the drains that apply in all services, which are not in {@code all}
  */
 public record RuntimeOverrides(
-    List<ServiceOverride> all, Map<VirtualServer.Key, VirtualServer> added, ClientBlocks blocks) {
+    List<ServiceOverride> all,
+    Map<VirtualServer.Key, VirtualServer> added,
+    ClientBlocks blocks,
+    CompactDrains compact) {
   /** The empty set, with which everything is as the configuration file says. */
   public static final RuntimeOverrides NONE =
-      new RuntimeOverrides(List.of(), Map.of(), ClientBlocks.NONE);
+      new RuntimeOverrides(List.of(), Map.of(), ClientBlocks.NONE, CompactDrains.NONE);
 
   public RuntimeOverrides {
     all = List.copyOf(all);
@@ -43,12 +48,30 @@ public record RuntimeOverrides(
 
   /** Returns whether everything is as the configuration file says. */
   public boolean isEmpty() {
-    return all.isEmpty() && blocks.size() == 0;
+    return all.isEmpty() && blocks.size() == 0 && compact.isEmpty();
   }
 
   /** Returns a copy with other client blocks. */
   public RuntimeOverrides withClientBlocks(ClientBlocks newBlocks) {
-    return new RuntimeOverrides(all, added, newBlocks);
+    return new RuntimeOverrides(all, added, newBlocks, compact);
+  }
+
+  /** Returns a copy with other overrides of single services and servers. */
+  public RuntimeOverrides with(List<ServiceOverride> others) {
+    return new RuntimeOverrides(others, added, blocks, compact);
+  }
+
+  RuntimeOverrides with(CompactDrains others) {
+    return new RuntimeOverrides(all, added, blocks, others);
+  }
+
+  /**
+   * Returns the services without the compact drains. That is enough to select servers, and does not
+   * copy thousands of services.
+   */
+  Map<VirtualServer.Key, VirtualServer> applyExceptCompact(
+      Map<VirtualServer.Key, VirtualServer> baseServices, Instant now) {
+    return with(CompactDrains.NONE).applyTo(baseServices, now);
   }
 
   /**
@@ -76,7 +99,7 @@ public record RuntimeOverrides(
       Map<VirtualServer.Key, VirtualServer> baseServices,
       @Nullable SitePlacement site,
       Instant now) {
-    if (all.isEmpty()) {
+    if (all.isEmpty() && compact.isEmpty()) {
       return baseServices;
     }
     var services = new LinkedHashMap<>(baseServices);
@@ -93,9 +116,12 @@ public record RuntimeOverrides(
         changes.computeIfAbsent(key, _ -> new ArrayList<>()).add(o);
       }
     }
-    changes.forEach((key, serviceOverrides) ->
-        services.computeIfPresent(
-            key, (_, service) -> applyToService(service, serviceOverrides, site, now)));
+    Map<CompactDrain, @Nullable AdminState> states = new IdentityHashMap<>();
+    compact.all().forEach(drain -> states.put(drain, adminState(drain.override(), now)));
+    services.replaceAll((key, service) ->
+        changes.containsKey(key) || compact.mayApplyTo(service)
+            ? applyToService(service, changes.getOrDefault(key, List.of()), states, site, now)
+            : service);
     return services;
   }
 
@@ -110,18 +136,20 @@ public record RuntimeOverrides(
         .map(ServiceOverride::service)
         .distinct()
         .forEach(service -> keys.add(ServiceSelectors.parseServiceId(service)));
+    CompactDrains changed = compact.differenceTo(others.compact);
     var affected = new LinkedHashMap<VirtualServer.Key, VirtualServer>();
     baseServices.forEach((key, service) -> {
-      if (keys.contains(key)) {
+      if (keys.contains(key) || changed.mayApplyTo(service)) {
         affected.put(key, service);
       }
     });
     return affected;
   }
 
-  private static VirtualServer applyToService(
+  private VirtualServer applyToService(
       VirtualServer service,
       List<ServiceOverride> overrides,
+      Map<CompactDrain, @Nullable AdminState> compactStates,
       @Nullable SitePlacement site,
       Instant now) {
     var reals = new ArrayList<>(service.realServers());
@@ -162,14 +190,20 @@ public record RuntimeOverrides(
         reals.set(index, real);
       }
     }
-    if (serviceState != null) {
-      AdminState state = serviceState;
-      // A drain of the whole service also replaces a drain by Kubernetes, which would otherwise
-      // outlast the deadline. Only a server's own override takes precedence.
-      reals.replaceAll(r ->
-          r.admin() != null && serversWithState.contains(ServiceSelectors.serverId(r))
-              ? r
-              : r.withAdminState(state));
+    if (serviceState != null || !compact.isEmpty()) {
+      AdminState ofService = serviceState;
+      // These drains also replace a drain by Kubernetes, which would otherwise outlast the
+      // deadline. Only a server's own override takes precedence.
+      reals.replaceAll(r -> {
+        if (r.admin() != null && serversWithState.contains(ServiceSelectors.serverId(r))) {
+          return r;
+        }
+        CompactDrain drain = compact.find(service.key(), r);
+        AdminState state = drain == null ? ofService : compactStates.get(drain);
+        return state == null
+            ? r
+            : r.withAdminState(state, drain != null && drain.override().lastResort() != null);
+      });
     }
     return service.with(reals);
   }
@@ -227,6 +261,10 @@ public record RuntimeOverrides(
     if (o.real() != null) {
       InetSocketAddress _ = ServiceSelectors.parseEndpoint(o.real(), 0);
     }
+    validateState(o);
+  }
+
+  static void validateState(ServiceOverride o) {
     if (o.deadline() != null) {
       Instant _ = Instant.parse(o.deadline());
     }
@@ -255,13 +293,20 @@ public record RuntimeOverrides(
    * which may contain passwords.
    */
   public List<ServiceOverride> redacted() {
-    return all.stream().map(ServiceOverride::withoutBlock).toList();
+    return Stream.concat(all.stream().map(ServiceOverride::withoutBlock), compact.overrides())
+        .toList();
   }
 
   /** Returns a copy without the overrides whose service or server no longer exists. */
   public RuntimeOverrides withoutOrphans(Map<VirtualServer.Key, VirtualServer> baseServices) {
-    return new RuntimeOverrides(
-        all.stream().filter(o -> hasTarget(o, baseServices)).toList(), added, blocks);
+    return with(all.stream().filter(o -> hasTarget(o, baseServices)).toList())
+        .with(compact.retain(drain -> hasTarget(drain, baseServices)));
+  }
+
+  /** Returns whether the base services, or an override, still have a compact drain's server. */
+  boolean hasTarget(CompactDrain drain, Map<VirtualServer.Key, VirtualServer> baseServices) {
+    return drain.selectsAny(baseServices.values())
+        || drain.selectsAny(applyExceptCompact(baseServices, Instant.EPOCH).values());
   }
 
   /** Returns when a drain ends this server's connections, or null if none does. */
@@ -269,9 +314,11 @@ public record RuntimeOverrides(
     String serviceId = service.toString();
     String serverId = ServiceSelectors.serverId(server);
     return deadlines(
-            all.stream()
-                .filter(o -> o.service().equals(serviceId))
-                .filter(o -> o.real() == null || o.real().equals(serverId)))
+            Stream.concat(
+                all.stream()
+                    .filter(o -> o.service().equals(serviceId))
+                    .filter(o -> o.real() == null || o.real().equals(serverId)),
+                Stream.ofNullable(compact.find(service, server)).map(CompactDrain::override)))
         .min(Instant::compareTo)
         .orElse(null);
   }
@@ -286,6 +333,9 @@ public record RuntimeOverrides(
    * Returns the next time at which a drain's deadline changes something, or null if there is none.
    */
   public @Nullable Instant nextDeadline(Instant now) {
-    return deadlines(all.stream()).filter(now::isBefore).min(Instant::compareTo).orElse(null);
+    return deadlines(Stream.concat(all.stream(), compact.overrides()))
+        .filter(now::isBefore)
+        .min(Instant::compareTo)
+        .orElse(null);
   }
 }

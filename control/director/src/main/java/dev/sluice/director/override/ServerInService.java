@@ -1,5 +1,6 @@
 package dev.sluice.director.override;
 
+import dev.sluice.api.override.ServiceChange;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.sync.SharedChange.Aspect;
@@ -34,6 +35,19 @@ record ServerInService(VirtualServer.Key service, RealServer server) {
         }
       }
     }
+    return found;
+  }
+
+  /** Returns the servers that a change selects, once for each service that has them. */
+  static List<ServerInService> selectedBy(
+      ServiceChange change, Map<VirtualServer.Key, VirtualServer> services) {
+    List<ServerInService> found = new ArrayList<>();
+    ServiceSelectors.forEachServer(
+        change.service() == null
+            ? services.values()
+            : ServiceSelectors.findServices(services, change.service()),
+        change.real(),
+        (service, server) -> found.add(new ServerInService(service.key(), server)));
     return found;
   }
 

@@ -109,6 +109,16 @@ final class ServiceSelectors {
     }
   }
 
+  /** Returns whether a selector is an address with or without a port, and not a name. */
+  static boolean isAddress(String selector) {
+    try {
+      InetSocketAddress _ = parseEndpoint(selector, 0);
+      return true;
+    } catch (IllegalArgumentException _) {
+      return false;
+    }
+  }
+
   /** Returns a server's ID, which is its address and port. */
   static String serverId(RealServer server) {
     return Addresses.endpoint(server.address(), server.port());
@@ -116,10 +126,12 @@ final class ServiceSelectors {
 
   /** Returns whether the selector is the server's name, or its address with or without the port. */
   static boolean matches(String selector, RealServer server) {
+    if (selector.equals(server.name())) {
+      return true;
+    }
     String address = Addresses.text(server.address());
-    return selector.equals(server.name())
+    return selector.equals(address)
         || selector.equals(serverId(server))
-        || selector.equals(address)
         || selector.equals("[" + address + "]");
   }
 
@@ -157,7 +169,7 @@ final class ServiceSelectors {
                 ? selector.endsWith("]")
                 : selector.indexOf(':') != selector.lastIndexOf(':'));
     int colon = hasNoPort ? selector.length() : selector.lastIndexOf(':');
-    String address = selector.substring(0, colon).replaceAll("[\\[\\]]", "");
+    String address = selector.substring(0, colon).replace("[", "").replace("]", "");
     try {
       return new InetSocketAddress(
           InetAddress.ofLiteral(address),

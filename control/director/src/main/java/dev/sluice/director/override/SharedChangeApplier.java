@@ -91,10 +91,19 @@ public final class SharedChangeApplier {
             now,
             applier.skipped,
             applier.authors);
-    return new Result(
-        new RuntimeOverrides(List.copyOf(applier.overrides.values()), applier.added, blocks),
-        applier.skipped,
-        applier.authors);
+    var single =
+        new RuntimeOverrides(
+            List.copyOf(applier.overrides.values()), applier.added, blocks, CompactDrains.NONE);
+    CompactDrains compact =
+        before
+            .compact()
+            .withShared(
+                scope.known(),
+                item -> localItems.contains(item.withSite(scope.site())),
+                () -> single.applyTo(baseServices, now).values(),
+                applier.skipped,
+                applier.authors);
+    return new Result(single.with(compact), applier.skipped, applier.authors);
   }
 
   private static List<String> key(Item item) {

@@ -21,6 +21,7 @@ import java.util.SequencedMap;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,11 @@ public final class SharedChangeRecorder {
   private final Map<Item, Terms> terms = new HashMap<>();
   private RuntimeOverrides overrides;
 
+  /** The compact drains that the peers know, which lack this director's local changes. */
+  private CompactDrains sharedDrains;
+
+  private final boolean compactIsKnown;
+
   /**
    * The terms, or conditions, of the change that is being recorded: the address or name whose other
    * ports it covers, and the number of healthy servers that its {@code --keep} promises to leave.
@@ -67,10 +73,13 @@ public final class SharedChangeRecorder {
   private SharedChangeRecorder(
       RuntimeOverrides before,
       ChangeSharingContext scope,
+      boolean compactIsKnown,
       Map<VirtualServer.Key, VirtualServer> baseServices,
       Function<String, VirtualServer> blockParser,
       Instant now) {
     this.overrides = before;
+    this.sharedDrains = CompactDrains.sharedIn(scope.known());
+    this.compactIsKnown = compactIsKnown;
     this.scope = scope;
     this.baseServices = baseServices;
     this.blockParser = blockParser;
@@ -82,11 +91,14 @@ public final class SharedChangeRecorder {
    * Applies a command's changes as {@link OverrideEditor#apply} does, and records their items.
    * Repeating a shared change is not an error, so that the change can be sent to the peers again.
    * Client blocks are left to {@link ClientBlockEditor}.
+   *
+   * @param compactIsKnown whether all peers are known to apply compact drains
    */
   public static Result apply(
       RuntimeOverrides before,
       List<ServiceChange> allChanges,
       ChangeSharingContext scope,
+      boolean compactIsKnown,
       Map<VirtualServer.Key, VirtualServer> baseServices,
       Function<String, VirtualServer> blockParser,
       Instant now) {
@@ -98,7 +110,9 @@ public final class SharedChangeRecorder {
           Map.of(),
           Map.of());
     }
-    var recorder = new SharedChangeRecorder(before, scope, baseServices, blockParser, now);
+    var recorder =
+        new SharedChangeRecorder(
+            before, scope, compactIsKnown || !scope.shared(), baseServices, blockParser, now);
     changes.forEach(recorder::apply);
     return new Result(recorder.overrides, recorder.values, recorder.terms);
   }
@@ -140,6 +154,7 @@ public final class SharedChangeRecorder {
             change.lastResort() != null);
     Set<Item> targets = new LinkedHashSet<>();
     Set<Item> before = overridesByTarget.keySet();
+    CompactDrains compactBefore = overrides.compact();
     try {
       overrides =
           OverrideEditor.apply(
@@ -148,13 +163,16 @@ public final class SharedChangeRecorder {
               baseServices,
               blockParser,
               now,
+              compactIsKnown,
               (key, real) -> targets.add(targetItem(key, real)));
     } catch (IllegalArgumentException refusal) {
       if (!scope.shared() || change.operation() == null || !recordRepeated(change)) {
         throw refusal;
       }
+      recordCompactDrains(change, compactBefore);
       return;
     }
+    recordCompactDrains(change, compactBefore);
     overridesByTarget = index();
     before.stream().filter(target -> !overridesByTarget.containsKey(target)).forEach(targets::add);
     switch (change.operation()) {
@@ -167,6 +185,50 @@ public final class SharedChangeRecorder {
       }
       case RESET -> recordReset(change, targets);
       case BLOCK, UNBLOCK -> {}
+    }
+  }
+
+  /** Records what a change does to the compact drains. */
+  private void recordCompactDrains(ServiceChange change, CompactDrains localBefore) {
+    boolean creates = overrides.compact().holds(change);
+    if (!creates
+        && change.operation() != Operation.UNDRAIN
+        && change.operation() != Operation.RESET) {
+      return;
+    }
+    Supplier<Map<VirtualServer.Key, VirtualServer>> running =
+        () -> overrides.applyExceptCompact(baseServices, now);
+    List<CompactDrain> created =
+        overrides.compact().all().stream()
+            .filter(drain -> creates && drain.selector().equals(CompactDrains.selector(change)))
+            .toList();
+    CompactDrains before = scope.shared() ? sharedDrains : localBefore;
+    CompactDrains after = before.without(change, running).with(created);
+    sharedDrains = after;
+    Set<Item> items =
+        new LinkedHashSet<>(before.differenceTo(after).with(created).byItem().keySet());
+    if (!creates && change.service() == null && change.real() != null) {
+      // A peer may have such a drain that is local, or that has not arrived yet.
+      List<ServerInService> selected = ServerInService.selectedBy(change, running.get());
+      if (selected.size() > OverrideEditor.MANY_SERVICES) {
+        selected.stream()
+            .map(member -> member.server().address())
+            .distinct()
+            .forEach(
+                address -> items.add(CompactDrain.item(CompactDrains.selector(change), address)));
+      }
+    }
+    Map<Item, CompactDrain> drains = after.byItem();
+    for (Item item : items) {
+      CompactDrain drain = drains.get(item);
+      values.putLast(item, drain == null ? null : drain.value());
+      int keep = drain != null && created.contains(drain) ? currentTerms.keep() : 0;
+      terms.put(
+          item, new Terms("", keep, false, drain != null && drain.override().lastResort() != null));
+    }
+    if (creates) {
+      // The compact drain covers the other ports, so nobody may extend the servers' own drains.
+      currentTerms = new Terms("", currentTerms.keep(), false, currentTerms.lastResort());
     }
   }
 
@@ -218,7 +280,9 @@ public final class SharedChangeRecorder {
       targets.forEach(target -> inAllServices.add(target.real()));
       // A server's name may select it in only some of the services that have its address. Record
       // such a drain for each service.
-      scope.drainItemsFor(overrides.applyTo(baseServices, now).values(), inAllServices).stream()
+      scope
+          .drainItemsFor(overrides.applyExceptCompact(baseServices, now).values(), inAllServices)
+          .stream()
           .filter(target -> !targets.contains(target))
           .forEach(target -> inAllServices.remove(target.real()));
     }
@@ -238,15 +302,18 @@ public final class SharedChangeRecorder {
   private void recordReset(ServiceChange change, Set<Item> targets) {
     if (scope.shared()) {
       if (change.service() != null || change.real() != null) {
-        targets.addAll(selectedTargets(change, overrides.applyTo(baseServices, now)));
+        targets.addAll(selectedTargets(change, overrides.applyExceptCompact(baseServices, now)));
       }
       Predicate<Item> matcher = itemMatcher(change);
       Stream.concat(scope.activeItems(), List.copyOf(values.keySet()).stream())
-          .filter(matcher)
+          .filter(item -> item.aspect().hasTarget() && matcher.test(item))
           .toList()
           .forEach(item -> put(item, null));
     }
-    targets.forEach(target -> recordAllAspects(target, drainItem(target)));
+    // The loop above has ended all shared changes. One target remains for the peers to confirm.
+    targets.stream()
+        .limit(targets.size() > OverrideEditor.MAX_BLIND_TARGETS ? 1 : targets.size())
+        .forEach(target -> recordAllAspects(target, drainItem(target)));
   }
 
   /** Returns the services and servers that a change selects among the given services. */
@@ -318,9 +385,14 @@ public final class SharedChangeRecorder {
       case REMOVE ->
           (change.service() != null || change.real() != null) && recordRepeatedRemove(change);
       case RESET -> {
-        boolean exists = !selectedTargets(change, overrides.applyTo(baseServices, now)).isEmpty();
+        boolean exists =
+            !selectedTargets(change, overrides.applyExceptCompact(baseServices, now)).isEmpty();
         recordReset(change, new LinkedHashSet<>());
-        yield exists || everChangedItems().anyMatch(itemMatcher(change));
+        yield exists
+            || everChangedItems().anyMatch(itemMatcher(change))
+            || !sharedDrains.equals(
+                sharedDrains.without(
+                    change, () -> overrides.applyExceptCompact(baseServices, now)));
       }
     };
   }
@@ -348,7 +420,7 @@ public final class SharedChangeRecorder {
     Set<Item> selected =
         change.service() == null
             ? Set.of()
-            : selectedTargets(change, overrides.applyTo(baseServices, now));
+            : selectedTargets(change, overrides.applyExceptCompact(baseServices, now));
     if (selected.size() != 1) {
       return false;
     }
@@ -367,7 +439,7 @@ public final class SharedChangeRecorder {
   }
 
   private boolean recordRepeatedRemove(ServiceChange change) {
-    if (!selectedTargets(change, overrides.applyTo(baseServices, now)).isEmpty()) {
+    if (!selectedTargets(change, overrides.applyExceptCompact(baseServices, now)).isEmpty()) {
       return false;
     }
     List<Item> gone =

@@ -25,7 +25,7 @@ public final class ServiceIds {
     }
     int slash = id.indexOf('/');
     int colon = id.lastIndexOf(':', slash);
-    String address = id.substring(0, colon).replaceAll("[\\[\\]]", "");
+    String address = id.substring(0, colon).replace("[", "").replace("]", "");
     return new VirtualServer.Key(
         InetAddress.ofLiteral(address),
         Integer.parseInt(id.substring(colon + 1, slash)),

@@ -342,7 +342,7 @@ class BlocksTest {
             new Item(Item.ANY, "web", NET, Aspect.BLOCK), "forever");
     hearPeerWith(
         new SharedChangesReport(
-            true, SharedChangeSet.EMPTY.with(values, "bob", 1, 1), Map.of(), ""));
+            true, SharedChangeSet.EMPTY.with(values, "bob", 1, 1), Map.of(), "", true));
 
     assertThat(blocked(a)).isEmpty();
     assertThat(a.warnings(ProblemCode.CHANGE_REFUSED)).singleElement().asString().contains(NET);

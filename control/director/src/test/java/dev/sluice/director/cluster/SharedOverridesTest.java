@@ -246,7 +246,7 @@ class SharedOverridesTest {
     values.put(server.withSite(Item.ANY), "2");
     var sent =
         new SharedChangesReport(
-            true, SharedChangeSet.EMPTY.with(values, "ann", 1, 1), Map.of(), "");
+            true, SharedChangeSet.EMPTY.with(values, "ann", 1, 1), Map.of(), "", true);
     b.hear(
         TestDirector.peer(
             Stage.IN_STEP,

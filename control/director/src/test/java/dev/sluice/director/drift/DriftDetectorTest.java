@@ -11,6 +11,7 @@ import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.override.ClientBlocks;
+import dev.sluice.director.override.CompactDrains;
 import dev.sluice.director.override.RuntimeOverrides;
 import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorInput;
@@ -58,7 +59,8 @@ class DriftDetectorTest {
     director.give(
         new DirectorInput.ChangesRestored(
             new DirectorEffect.StoreOverrides(
-                new RuntimeOverrides(List.of(drain), Map.of(), ClientBlocks.NONE),
+                new RuntimeOverrides(
+                    List.of(drain), Map.of(), ClientBlocks.NONE, CompactDrains.NONE),
                 List.of(),
                 List.of())));
   }

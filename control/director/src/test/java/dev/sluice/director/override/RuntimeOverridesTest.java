@@ -283,7 +283,7 @@ class RuntimeOverridesTest {
             null);
     RuntimeOverrides removed =
         change(
-            new RuntimeOverrides(List.of(added), Map.of(), ClientBlocks.NONE),
+            new RuntimeOverrides(List.of(added), Map.of(), ClientBlocks.NONE, CompactDrains.NONE),
             ServiceChange.of(Operation.REMOVE, null, "10.0.0.2"));
     assertThat(http(removed)).isEqualTo("10.0.0.1:80 1");
   }

@@ -8,14 +8,21 @@ import static dev.sluice.sim.scenario.ScriptedPair.SYNC;
 import static dev.sluice.sim.scenario.ScriptedPair.web;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.override.DrainState;
+import dev.sluice.api.override.PeerResult;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.problem.ProblemCode;
+import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.sim.cluster.SimulatedHost;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
@@ -70,6 +77,44 @@ class RuntimeChangeTest {
 
     assertThat(order(pair, pair.a, FIRST).refused()).isNull();
     assertThat(used(pair.b)).containsExactly("10.98.0.12:80");
+  }
+
+  @RepeatedTest(2)
+  void aServerInManyServicesStaysDrainedThroughRestarts(RepetitionInfo seed) {
+    String more =
+        IntStream.range(1_000, 1_101)
+            .mapToObj(port -> SERVICE.replace(" 80 ", " " + port + " "))
+            .collect(Collectors.joining());
+    ScriptedPair pair =
+        new ScriptedPair(seed.getCurrentRepetition(), file(150) + more, file(100) + more).start();
+    List<SimulatedHost> both = List.of(pair.a, pair.b);
+    var key = ClusterLayout.service(ScriptedPair.WEB);
+    var server = new RealKey(InetAddress.ofLiteral("10.98.0.11"), 80);
+    Predicate<DrainState> inState =
+        state ->
+            both.stream().allMatch(one -> one.view().serverDrain(key, server).state() == state);
+    pair.connect(pair.a, 3);
+
+    assertThat(order(pair, pair.b, FIRST).peers())
+        .allMatch(p -> p.state() == PeerResult.State.APPLIED);
+    assertThat(pair.a.view().overrides().redacted()).hasSize(1);
+    pair.stays("its connections", 5, () -> inState.test(DrainState.DRAINING));
+    pair.close(pair.a);
+    pair.await("the end of the drain", () -> inState.test(DrainState.DRAINED));
+    pair.pass(5);
+    assertThat(inState.test(DrainState.DRAINED)).isTrue();
+
+    both.forEach(SimulatedHost::kill);
+    both.forEach(SimulatedHost::start);
+    pair.stays(
+        "the drain",
+        20,
+        () ->
+            both.stream()
+                .flatMap(one -> used(one).stream())
+                .noneMatch(s -> s.startsWith("10.98.0.11:")));
+    order(pair, pair.a, ServiceChange.of(ServiceChange.Operation.UNDRAIN, null, "10.98.0.11"));
+    pair.await("all servers", () -> used(pair.b).size() == 2 * 102);
   }
 
   @RepeatedTest(10)

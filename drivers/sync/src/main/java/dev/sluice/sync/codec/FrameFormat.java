@@ -216,9 +216,9 @@ final class FrameFormat {
 
   /**
    * Completes a sequence of the change frames above: whether the sender shares changes (8 bits),
-   * the fault of its data plane, and whether it supports client blocks (8 bits, absent in older
-   * releases). The resulting state applies to every summary from the next {@link #DIRECTOR} until
-   * the next frame of this type.
+   * the fault of its data plane, whether it supports client blocks (8 bits), and whether it
+   * supports compact drains (8 bits, absent in 0.4.0). The resulting state applies to every summary
+   * from the next {@link #DIRECTOR} until the next frame of this type.
    */
   static final int CHANGES = 26;
 

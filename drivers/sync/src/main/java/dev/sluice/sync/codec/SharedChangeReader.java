@@ -81,8 +81,11 @@ final class SharedChangeReader {
     if (type == FrameFormat.CHANGES) {
       boolean enabled = in.get() != 0;
       String planeFault = readLine(in);
+      // The next byte is only for 0.4.0.
+      boolean compactDrains = in.remaining() > 1 && in.get(in.position() + 1) != 0;
       lastComplete =
-          new SharedChangesReport(enabled, new SharedChangeSet(known), skipped, planeFault);
+          new SharedChangesReport(
+              enabled, new SharedChangeSet(known), skipped, planeFault, compactDrains);
       skipped.clear();
       return;
     }

@@ -58,6 +58,7 @@ final class SharedChangeWriter {
     record.writeBoolean(changes.enabled());
     writeReason(changes.planeFault());
     record.writeBoolean(true); // Without this byte, 0.4.0 assumes that blocks are not supported.
+    record.writeBoolean(changes.compactDrains());
     emitRecord(FrameFormat.CHANGES, out);
     lastWritten = changes;
   }

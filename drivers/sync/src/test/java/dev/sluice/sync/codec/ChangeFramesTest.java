@@ -71,10 +71,14 @@ class ChangeFramesTest {
         SharedChangeSet.EMPTY.with(Map.of(BLOCK, longest, DRAIN, "drain"), "ann", 1, 5);
     send(
         new SharedChangesReport(
-            true, set, Map.of(DRAIN, SharedChangesReport.REASON_NOT_CONFIGURED), "no memory"));
+            true,
+            set,
+            Map.of(DRAIN, SharedChangesReport.REASON_NOT_CONFIGURED),
+            "no memory",
+            true));
     set = set.with(Collections.singletonMap(DRAIN.withService(Item.ANY), null), "bob", -2, 1);
-    assertThat(send(new SharedChangesReport(true, set, Map.of(), ""))).isLessThan(400);
-    send(new SharedChangesReport(true, set, Map.of(), ""));
+    assertThat(send(new SharedChangesReport(true, set, Map.of(), "", true))).isLessThan(400);
+    send(new SharedChangesReport(true, set, Map.of(), "", true));
     send(SharedChangesReport.OFF);
     assertThat(CodecTest.read(new ByteArrayInputStream(bytes.toByteArray()))).isEqualTo(sent);
   }
@@ -84,13 +88,14 @@ class ChangeFramesTest {
     var terms = new SharedChange.Terms("web1", 2, false, true);
     SharedChangeSet set =
         SharedChangeSet.EMPTY.with(Map.of(DRAIN, "drain"), Map.of(DRAIN, terms), "ann", -1, 5);
-    send(new SharedChangesReport(true, set, Map.of(), ""));
+    send(new SharedChangesReport(true, set, Map.of(), "", true));
     send(
         new SharedChangesReport(
             true,
             set.merged(List.of(set.effectiveChange(DRAIN).toSetAsideTombstone())),
             Map.of(),
-            ""));
+            "",
+            true));
 
     assertThat(CodecTest.read(new ByteArrayInputStream(bytes.toByteArray())))
         .isEqualTo(sent)
@@ -102,7 +107,7 @@ class ChangeFramesTest {
     var clients = new Item(Item.ANY, Item.ANY, "2001:db8::/64", Aspect.BLOCK);
     SharedChangeSet set =
         SharedChangeSet.EMPTY.with(Map.of(clients, SharedChange.FOREVER), "ann", 1, 5);
-    send(new SharedChangesReport(true, set, Map.of(), ""));
+    send(new SharedChangesReport(true, set, Map.of(), "", true));
 
     assertThat(CodecTest.read(new ByteArrayInputStream(bytes.toByteArray()))).isEqualTo(sent);
   }
@@ -111,7 +116,7 @@ class ChangeFramesTest {
   void damagedFramesAreRefusedWithoutACrash() throws IOException {
     SharedChangeSet set =
         SharedChangeSet.EMPTY.with(Map.of(BLOCK, "removed", DRAIN, "drain"), "ann", 1, 5);
-    send(new SharedChangesReport(true, set, Map.of(DRAIN, "why"), ""));
+    send(new SharedChangesReport(true, set, Map.of(DRAIN, "why"), "", true));
     var random = new Random(1);
     int refused = 0;
     for (int i = 0; i < 5_000; i++) {
