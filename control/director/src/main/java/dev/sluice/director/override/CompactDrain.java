@@ -118,6 +118,12 @@ public record CompactDrain(ServiceOverride override, InetAddress address, Set<St
         && (server.name() == null || !except.contains(server.name()));
   }
 
+  /** Returns a copy that began when the other drain did. */
+  CompactDrain since(CompactDrain other) {
+    return of(
+        item(), value(), override.lastResort() != null, Instant.parse(other.override.since()));
+  }
+
   CompactDrain withExceptions(Stream<String> more) {
     return of(
         override.withExceptions(Stream.concat(except.stream(), more).distinct().sorted().toList()));

@@ -258,6 +258,9 @@ public final class CompactDrains {
           drain = null;
         }
         CompactDrain before = next.get(change.item());
+        if (drain != null && before != null && drain.state().equals(before.state())) {
+          drain = drain.since(before); // a new exception does not restart the drain
+        }
         if (drain == null ? next.remove(change.item()) != null : differs(before, drain)) {
           authors.add(change.author());
           if (drain != null) {
