@@ -38,6 +38,7 @@
     <module>management/dbus</module>
     <module>management/report</module>
     <module>app/daemon</module>
+    <module>app/rollout</module>
     <module>app/lab</module>
     <module>app/cli</module>
     <module>testing/invariants</module>
@@ -202,6 +203,11 @@
       <dependency>
         <groupId>dev.sluice</groupId>
         <artifactId>sluice-daemon</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.sluice</groupId>
+        <artifactId>sluice-rollout</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -5,6 +5,7 @@ module dev.sluice.cli {
   requires dev.sluice.daemon;
   requires dev.sluice.diagnose;
   requires dev.sluice.director;
+  requires dev.sluice.rollout;
   requires dev.sluice.sim;
   requires dev.sluice.check;
   requires dev.sluice.config;

@@ -30,6 +30,7 @@ module dev.sluice.daemon {
 
   exports dev.sluice.daemon;
   exports dev.sluice.daemon.floating;
+  exports dev.sluice.daemon.history;
   exports dev.sluice.daemon.ipvs.table;
   exports dev.sluice.daemon.plane;
   exports dev.sluice.daemon.process;

@@ -13,6 +13,7 @@ module dev.sluice.api {
       dev.sluice.api.jsonb.GeneratedJsonComponent;
 
   exports dev.sluice.api;
+  exports dev.sluice.api.command;
   exports dev.sluice.api.config;
   exports dev.sluice.api.control;
   exports dev.sluice.api.event;

@@ -166,6 +166,8 @@ export type DiffAnswer = {
   overridden: Array<string>;
   refused: string | null;
   refused_parts: Array<string> | null;
+  new_errors: Array<string>;
+  basis: string | null;
 };
 
 export type DirectorAnswer = {
@@ -490,6 +492,9 @@ export type ReloadAnswer = {
   reason: string | null;
   file_faults: Array<string>;
   reason_parts: Array<string> | null;
+  new_errors: Array<string>;
+  basis: string | null;
+  active: string | null;
 };
 
 export type Script = {

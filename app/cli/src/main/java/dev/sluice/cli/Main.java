@@ -2,7 +2,7 @@ package dev.sluice.cli;
 
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.RuntimeDir;
-import dev.sluice.cli.command.CommandException;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.cli.command.DaemonSelector;
 import dev.sluice.cli.command.ErrorTrackingStdout;
 import dev.sluice.cli.command.ProcessCommandLine;

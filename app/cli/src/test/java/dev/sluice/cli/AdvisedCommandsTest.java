@@ -61,17 +61,16 @@ class AdvisedCommandsTest {
       Map.ofEntries(
           // Help texts.
           entry("ApplyCommand", 1),
+          entry("HistoryCommand", 1),
           entry("ManualPages", 2),
           entry("ProblemCode", 2),
           entry("ReloadCommand", 1),
           entry("RunCommand", 1),
           // Only for the log and the HTTP API.
-          entry("AcceptedConfigRecorder", 2),
+          entry("AcceptedConfigRecorder", 1),
           entry("Daemon", 1),
           entry("LifecycleCommandQueue", 1),
-          entry("RollbackHandler", 1),
-          // Output without sudo: of doctor, ipvsadm and sync-key, and a warning of rollback.
-          entry("AcceptedConfigStore", 1),
+          // Output without sudo: of doctor, ipvsadm and sync-key.
           entry("ConfiguredServiceEditor", 1),
           entry("IpvsadmServiceTable", 1),
           entry("RunningDaemonCheck", 1),
@@ -156,7 +155,10 @@ class AdvisedCommandsTest {
                     List.of(),
                     FOREIGN,
                     List.of(),
-                    parts));
+                    parts,
+                    List.of(),
+                    null,
+                    null));
 
     assertThat(run(SUDO, "reload", _ -> refusal.apply(List.of())).err()).contains(FOREIGN);
     assertThat(run(SUDO, "reload", _ -> refusal.apply(null)).err()).contains("'sudo sluice apply");

@@ -162,6 +162,7 @@ class ArchitectureTest {
                       "plane-ipvs",
                       "config",
                       "linux")),
+              Map.entry("rollout", Set.of("daemon", "diagnose", "api", "sync", "config", "linux")),
               Map.entry("lab", Set.of("linux")),
               Map.entry(
                   "cli",
@@ -175,6 +176,7 @@ class ArchitectureTest {
                       "check",
                       "discovery",
                       "lab",
+                      "rollout",
                       "vrrp",
                       "lvs",
                       "sync",

@@ -39,9 +39,9 @@ class MessageSearchTest {
           entry("NftParser", 2),
           entry("PostgresConversation", 2),
           entry("PrivateKeyParser", 1),
-          entry("ReferencedFileDistribution", 1),
           entry("SmtpTransport", 1),
           entry("SocketError", 1),
+          entry("SuppliedFile", 1),
           entry("ThreadScheduling", 1),
           entry("TlsError", 8),
           // The lab runs the launcher of any release as another program, and has only its output.

@@ -82,7 +82,10 @@ class OutputFormatTest {
             changes,
             null,
             List.of("g keeps h"),
-            List.of());
+            List.of(),
+            List.of(),
+            null,
+            null);
     assertThat(ReloadCommand.successMessage(answer, false))
         .isEqualTo("generation 3 of /etc/s.conf is active: a, b, c, d, e and 1 more\n  g keeps h");
     assertThat(ReloadCommand.successMessage(answer, true))

@@ -37,6 +37,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The entry point of {@code sluice run}. It runs on the main thread: it opens the control socket,
@@ -246,8 +247,8 @@ public final class Daemon {
         return;
       }
       switch (command) {
-        case LifecycleCommand.Reload(boolean force, var result) ->
-            execute(result, () -> supervision.reload(() -> reload(engine, force)));
+        case LifecycleCommand.Reload(boolean force, var basis, var result) ->
+            execute(result, () -> supervision.reload(() -> reload(engine, force, basis)));
         case LifecycleCommand.Diff(var candidate, var result) ->
             execute(result, () -> engine.reloader().diff(candidate));
         case LifecycleCommand.Query<?> query -> executeQuery(engine, query);
@@ -282,7 +283,7 @@ public final class Daemon {
             case HUP ->
                 execute(
                     new CompletableFuture<>(),
-                    () -> supervision.reload(() -> reload(engine, false)));
+                    () -> supervision.reload(() -> reload(engine, false, null)));
             case TERM, INT -> {
               engine.prepareStop("SIG" + signal);
               return;
@@ -327,12 +328,12 @@ public final class Daemon {
     execute(command.result(), () -> command.function().apply(engine.reloader()));
   }
 
-  private ReloadResult reload(SubsystemLifecycle engine, boolean force) {
+  private ReloadResult reload(SubsystemLifecycle engine, boolean force, @Nullable String basis) {
     ReloadResult result =
         commands
             .reloadFiles()
-            .runWithMarker(
-                () -> engine.reloader().reload(force, force ? null : options.conflictingDaemon()));
+            .runWithMarker(() ->
+                engine.reloader().reload(force, force ? null : options.conflictingDaemon(), basis));
     if (KeepalivedCompat.isService() && result instanceof ReloadResult.Applied) {
       KeepalivedCompat.activateUnit();
     }

@@ -17,6 +17,7 @@ import dev.sluice.api.request.DaemonApi;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.trace.TraceQuestion;
 import dev.sluice.api.trace.WhichQuestion;
+import dev.sluice.daemon.history.ChangeNote;
 import dev.sluice.daemon.log.LogLevelOverride;
 import dev.sluice.daemon.log.ProcessReporter;
 import dev.sluice.daemon.loop.CoreThreadBusyException;
@@ -24,6 +25,7 @@ import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.daemon.reload.ClusterAddressWaiter;
 import dev.sluice.daemon.reload.ConfigGenerationGuard;
 import dev.sluice.daemon.reload.RecentClients;
+import dev.sluice.daemon.reload.ReloadResult;
 import dev.sluice.daemon.reload.Reloader;
 import dev.sluice.daemon.reload.RollbackHandler;
 import dev.sluice.diagnose.symptom.VipAcceptanceProber;
@@ -37,6 +39,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -85,7 +88,9 @@ final class DaemonRequestHandler implements DaemonApi {
     this.options = options;
     this.logLevel = new LogLevelOverride(options.logLevel());
     this.runtimeDir = options.runtimeDir();
-    this.rollbackHandler = new RollbackHandler(this, runtimeDir, options.configFile());
+    this.rollbackHandler =
+        new RollbackHandler(
+            this, runtimeDir, options.configFile(), () -> queryReloader(Reloader::generation));
   }
 
   /**
@@ -147,11 +152,10 @@ final class DaemonRequestHandler implements DaemonApi {
       case Request.ChangeServices(ServiceChanges changes) when changes.generation() != null ->
           generationGuard.runExclusively(
               () -> withEngine(clientNetns, e -> Answer.of(e.applyServiceChanges(changes))));
-      case Request.Reload(boolean force) -> {
-        var command = new LifecycleCommand.Reload(force);
-        commands.add(command);
-        yield Answer.of(command.result().join().toResponse());
-      }
+      case Request.Reload reload ->
+          reload.by() == null
+              ? reload(reload)
+              : ChangeNote.during(runtimeDir, ChangeNote.by(reload.by()), () -> reload(reload));
       case Request.Diff(@Nullable Candidate candidate) -> {
         var command = new LifecycleCommand.Diff(candidate, new CompletableFuture<>());
         commands.add(command);
@@ -169,8 +173,17 @@ final class DaemonRequestHandler implements DaemonApi {
         commands.add(command);
         yield Answer.of(command.result().join().toResponse());
       }
-      case Request.Restore _ -> Answer.of(rollbackHandler.run());
-      case Request.ListFiles _ -> queryReloader(Reloader::listActiveFiles);
+      case Request.Restore restore ->
+          generationGuard.runExclusively(() -> rollbackHandler.run(restore, false));
+      case Request.ListFiles _ -> {
+        // The caller goes on to read the history, but a disk that hangs must not stop it.
+        var _ =
+            queryReloader(Reloader::historyWritten)
+                .handle((_, _) -> true)
+                .completeOnTimeout(false, 3, TimeUnit.SECONDS)
+                .join();
+        yield queryReloader(Reloader::listActiveFiles);
+      }
       case Request.Preview(Candidate candidate, boolean force) ->
           queryReloader(r ->
               r.rolloutPreview()
@@ -248,6 +261,15 @@ final class DaemonRequestHandler implements DaemonApi {
     };
   }
 
+  private Answer reload(Request.Reload request) {
+    var command =
+        new LifecycleCommand.Reload(request.force(), request.basis(), new CompletableFuture<>());
+    commands.add(command);
+    ReloadResult result = command.result().join();
+    return Answer.of(
+        result instanceof ReloadResult.Outdated ? Failure.outdatedPreview() : result.toResponse());
+  }
+
   private RecentClients recentClients() {
     SubsystemRequestHandler handler = engine;
     return new RecentClients(handler == null ? List.of() : handler.subsystems.ipvs.tableEntries());
@@ -256,19 +278,10 @@ final class DaemonRequestHandler implements DaemonApi {
   /** Returns the response that a command would get, without changing anything. */
   private Answer dryRun(Request.Guardable request) {
     return switch (request) {
-      case Request.Reload(boolean force) -> dryRun(null, force);
+      case Request.Reload reload -> dryRun(null, reload.force());
       case Request.Apply apply -> dryRun(apply.candidate(), apply.force());
       case Request.Rollback _ -> Answer.of(queryReloader(Reloader::dryRunRollback));
-      // A real restore applies the saved file provisionally (a trial), and overwrites the
-      // configuration file only after that has succeeded. Here all requests of the rollback handler
-      // become dry runs, so no trial begins and the file stays as it is.
-      case Request.Restore _ ->
-          Answer.of(
-              new RollbackHandler(
-                      (step, _) -> dryRun((Request.Guardable) step),
-                      runtimeDir,
-                      options.configFile())
-                  .run());
+      case Request.Restore restore -> rollbackHandler.run(restore, true);
       case Request.Switchover(SwitchoverOrder command) ->
           withEngine(null, e -> e.executeHandover(new HandoverCommand.Switchover(command, true)));
       case Request.Director(DirectorOrder command) ->

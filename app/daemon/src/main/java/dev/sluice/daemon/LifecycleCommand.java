@@ -24,13 +24,11 @@ sealed interface LifecycleCommand {
    * Reloads the daemon's configuration file ({@code sluice reload}).
    *
    * @param force whether to accept the file even if it removes everything that is running
+   * @param basis that of the preview which the reload confirms, or null
    * @param result completes when the reload has finished
    */
-  record Reload(boolean force, CompletableFuture<ReloadResult> result) implements LifecycleCommand {
-    Reload(boolean force) {
-      this(force, new CompletableFuture<>());
-    }
-  }
+  record Reload(boolean force, @Nullable String basis, CompletableFuture<ReloadResult> result)
+      implements LifecycleCommand {}
 
   /**
    * Compares the active configuration with a candidate file, or with the daemon's file on disk if

@@ -66,6 +66,13 @@ public record Failure(String error, @Nullable Code code) {
         Code.GENERATION_CONFLICT);
   }
 
+  /** Returns the failure of a command whose preview no longer shows what it would do. */
+  public static Failure outdatedPreview() {
+    return new Failure(
+        "the files or the active configuration have changed since the preview: request a new preview; nothing was changed",
+        Code.GENERATION_CONFLICT);
+  }
+
   /** Returns whether the command expected another generation than the active one. */
   public boolean isConflict() {
     return code == Code.GENERATION_CONFLICT;

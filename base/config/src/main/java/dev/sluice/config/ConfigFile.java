@@ -61,8 +61,7 @@ public final class ConfigFile {
    *     resolved
    */
   public ConfigFile successor(Path content, String name, Path targetPath) {
-    return new ConfigFile(
-        reader -> reader.open(content, name, targetPath), new HashSet<>(interfaces));
+    return successor(reader -> reader.open(content, name, targetPath));
   }
 
   /**
@@ -70,12 +69,17 @@ public final class ConfigFile {
    * {@code includeRoot} instead of {@code /}.
    */
   public ConfigFile successor(Path content, String name, Path targetPath, Path includeRoot) {
-    return new ConfigFile(
-        reader -> {
-          reader.includeFrom(includeRoot);
-          return reader.open(content, name, targetPath);
-        },
-        new HashSet<>(interfaces));
+    return successor(reader -> {
+      reader.includeFrom(includeRoot);
+      return reader.open(content, name, targetPath);
+    });
+  }
+
+  /** A candidate mostly has the same services, which it need not parse again. */
+  private ConfigFile successor(Predicate<ConfigPreprocessor> opener) {
+    var next = new ConfigFile(opener, new HashSet<>(interfaces));
+    next.services = services;
+    return next;
   }
 
   /** Returns a configuration that is parsed from a string instead of a file. */

@@ -94,7 +94,10 @@ class HttpApiTest {
                   List.of(),
                   "no '}'",
                   List.of(),
-                  List.of()));
+                  List.of(),
+                  List.of(),
+                  null,
+                  null));
         })) {
       String admin = site.tokens.create("admin", Token.Role.ADMIN, Instant.now());
       String reader = site.tokens.create("reader", Token.Role.READ_ONLY, Instant.now());
@@ -109,7 +112,7 @@ class HttpApiTest {
       assertThat(site.ask("POST", path, "Authorization: Bearer " + admin))
           .startsWith("HTTP/1.1 409 ")
           .endsWith("{\"error\":\"no '}'\"}\n");
-      assertThat(orders).containsExactly(new Request.Reload(false));
+      assertThat(orders).containsExactly(new Request.Reload(false, "token admin", null));
     }
   }
 

@@ -82,7 +82,18 @@ class SignInTest {
   void anOrderHasToComeFromThisVeryPage() throws Exception {
     var taken =
         new ReloadAnswer(
-            ReloadOutcome.IN_FORCE, "/a.conf", 3, 0, 0, List.of(), null, List.of(), List.of());
+            ReloadOutcome.IN_FORCE,
+            "/a.conf",
+            3,
+            0,
+            0,
+            List.of(),
+            null,
+            List.of(),
+            List.of(),
+            List.of(),
+            null,
+            null);
     try (var site = new Site((_, _) -> Answer.of(taken))) {
       String shown = site.tokens.create("ann", Token.Role.ADMIN, Instant.now());
       String cookie = cookie(site.post("/session", "{\"token\":\"" + shown + "\"}"));

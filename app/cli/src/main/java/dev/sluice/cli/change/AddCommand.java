@@ -1,7 +1,7 @@
 package dev.sluice.cli.change;
 
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.override.ServiceChange;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.linux.FileError;

@@ -1,17 +1,16 @@
 package dev.sluice.cli.change;
 
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Then;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.command.InterruptionNotice;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.cli.handover.DirectorDrainCall;
 import dev.sluice.cli.handover.RestartDrainCall;
-import dev.sluice.cli.rollout.RemoteDrainCall;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;

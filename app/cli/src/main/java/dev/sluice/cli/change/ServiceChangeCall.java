@@ -2,12 +2,12 @@ package dev.sluice.cli.change;
 
 import dev.sluice.api.ApiJson;
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.override.PeerResult;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.request.Request;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.ObjectKindAlias;

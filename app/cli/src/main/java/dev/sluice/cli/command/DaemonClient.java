@@ -1,6 +1,8 @@
 package dev.sluice.cli.command;
 
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.command.CommandException;
+import dev.sluice.api.command.DaemonConnection;
 import dev.sluice.api.control.ControlClient;
 import dev.sluice.api.control.ControlClient.Connection;
 import dev.sluice.api.control.ControlClient.NoDaemonException;
@@ -46,6 +48,16 @@ public final class DaemonClient {
   /** Sends one request and returns the parsed response. */
   public static <T> T request(RuntimeDir runtime, Request request, Class<T> responseType) {
     return request(runtime, daemon -> daemon.send(request, responseType));
+  }
+
+  /** Returns this class's way to the daemon, for code outside the command line. */
+  public static DaemonConnection to(RuntimeDir runtime) {
+    return new DaemonConnection() {
+      @Override
+      public <T> T request(Request request, Class<T> responseType) {
+        return DaemonClient.request(runtime, request, responseType);
+      }
+    };
   }
 
   /** Returns the daemon's status without its services. */

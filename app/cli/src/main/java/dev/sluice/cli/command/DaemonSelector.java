@@ -1,6 +1,7 @@
 package dev.sluice.cli.command;
 
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.config.KeepalivedCompat;
 import dev.sluice.diagnose.otherdaemons.DaemonDirectories;
 import dev.sluice.diagnose.otherdaemons.OtherDaemon;

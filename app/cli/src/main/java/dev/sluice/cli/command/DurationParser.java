@@ -1,5 +1,6 @@
 package dev.sluice.cli.command;
 
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.input.ChangeRequestParser;
 import java.math.BigDecimal;
 import java.math.RoundingMode;

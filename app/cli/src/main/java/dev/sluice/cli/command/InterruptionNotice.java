@@ -1,5 +1,6 @@
 package dev.sluice.cli.command;
 
+import dev.sluice.api.command.CommandException;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import picocli.CommandLine.ParseResult;

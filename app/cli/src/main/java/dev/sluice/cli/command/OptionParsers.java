@@ -1,5 +1,6 @@
 package dev.sluice.cli.command;
 
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.trace.LogLevelAnswer;
 import dev.sluice.daemon.process.RunOptions.PlaneKind;
 import dev.sluice.linux.SpellingSuggestions;

@@ -1,5 +1,6 @@
 package dev.sluice.cli.command;
 
+import dev.sluice.api.command.CommandException;
 import dev.sluice.config.KeepalivedCompat;
 import dev.sluice.diagnose.otherdaemons.OtherDaemon;
 import java.io.IOException;

@@ -1,6 +1,7 @@
 package dev.sluice.cli.command;
 
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.daemon.process.RuntimeDirCheck;
 import java.util.List;
 import java.util.OptionalInt;

@@ -1,5 +1,7 @@
 package dev.sluice.cli.command;
 
+import dev.sluice.api.command.CommandWording;
+import dev.sluice.api.command.SudoUser;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.OutputStream;

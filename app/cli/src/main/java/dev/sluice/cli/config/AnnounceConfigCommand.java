@@ -3,7 +3,7 @@ package dev.sluice.cli.config;
 import dev.sluice.announce.router.RoutingDaemonConfigGenerator;
 import dev.sluice.announce.router.RoutingDaemonConfigGenerator.Prepending;
 import dev.sluice.api.ExitCode;
-import dev.sluice.cli.command.CommandException;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.Subcommand;
 import java.util.List;

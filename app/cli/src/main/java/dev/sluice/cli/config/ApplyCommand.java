@@ -1,15 +1,16 @@
 package dev.sluice.cli.config;
 
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.config.ReloadAnswer;
-import dev.sluice.cli.command.CommandException;
+import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.OutputFormat;
+import dev.sluice.cli.command.ProcessCommandLine;
 import dev.sluice.cli.command.Subcommand;
-import dev.sluice.cli.rollout.RolloutAgentProcess;
-import dev.sluice.cli.rollout.RolloutCall;
+import dev.sluice.rollout.RolloutAgentProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -61,7 +62,7 @@ public final class ApplyCommand implements Subcommand {
         spec,
         "--force",
         "apply the file even if an error in it would remove a running instance, service"
-            + " or server, or if nothing would be left running; with --all, also overwrite"
+            + " or server, if nothing would be left running, or if a cluster's file has a new error; with --all, also overwrite"
             + " manual edits, ignore a failed trial, and leave out unreachable directors"
             + " (--skip is safer for that)");
     Declare.value(
@@ -95,7 +96,11 @@ public final class ApplyCommand implements Subcommand {
   @Override
   public int run(ParseResult line, Context context) {
     if (line.hasMatchedOption("--agent")) {
-      return RolloutAgentProcess.run(context);
+      return RolloutAgentProcess.run(
+          context.runtime(),
+          DaemonClient.to(context.runtime()),
+          ProcessCommandLine.withoutArguments(),
+          context.terminal().raw());
     }
     OutputFormat output = OutputFormat.of(line);
     boolean force = line.hasMatchedOption("--force");
@@ -114,17 +119,25 @@ public final class ApplyCommand implements Subcommand {
       }
       return peer == null ? rollout.apply(file(line)) : rollout.catchUp(peer);
     }
+    if (line.hasMatchedOption("--dry-run")) {
+      throw CommandException.usage(
+          "--dry-run needs --all; 'sluice diff FILE' shows what a file would change here");
+    }
     Path file = file(line);
-    var call = new ConfigurationInstaller(context, force);
     boolean mayUndo = force || line.hasMatchedOption("--allow-undo");
     if (confirm == null) {
-      return ReloadCommand.printResult(call.install(file, mayUndo), output, context);
+      try (var call = new ConfigurationInstaller(context, file)) {
+        return ReloadCommand.printResult(call.install(force, mayUndo), output, context);
+      }
     }
     Duration time = Duration.ofNanos(DurationParser.nanos("apply: --confirm", confirm));
     if (time.toSeconds() < 1) {
       throw CommandException.usage("apply: --confirm '" + confirm + "': expected a second or more");
     }
-    ReloadAnswer answer = call.startTrial(file, time, mayUndo);
+    ReloadAnswer answer;
+    try (var call = new ConfigurationInstaller(context, file)) {
+      answer = call.startTrial(time, force, mayUndo);
+    }
     if (output == OutputFormat.JSON || !answer.isApplied()) {
       return ReloadCommand.printResult(answer, output, context);
     }

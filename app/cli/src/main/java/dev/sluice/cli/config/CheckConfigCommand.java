@@ -1,7 +1,7 @@
 package dev.sluice.cli.config;
 
 import dev.sluice.api.ExitCode;
-import dev.sluice.cli.command.CommandException;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.OutputFormat;

@@ -1,6 +1,6 @@
 package dev.sluice.cli.config;
 
-import dev.sluice.cli.command.CommandException;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.cli.command.Terminal;
 import dev.sluice.cli.doctor.FullNatCheck;
 import dev.sluice.cli.doctor.ServerBehindRouterCheck;

@@ -1,128 +1,100 @@
 package dev.sluice.cli.config;
 
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.request.Request;
+import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.Readers;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.cli.command.Subcommand;
-import dev.sluice.cli.rollout.UndoneChangeCheck;
-import dev.sluice.cli.rollout.WorkingCopy;
-import dev.sluice.daemon.reload.AcceptedConfigStore;
-import dev.sluice.daemon.reload.MainFileInstallation;
+import dev.sluice.cli.command.Terminal;
+import dev.sluice.daemon.history.ChangeNote;
+import dev.sluice.daemon.history.CopiedFiles;
+import dev.sluice.daemon.history.LocalChange;
+import dev.sluice.daemon.history.LocalDirectorFiles;
+import dev.sluice.daemon.history.StagedFiles;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.process.DaemonUser;
+import dev.sluice.rollout.UndoneChangeCheck;
+import dev.sluice.rollout.WorkingCopy;
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
-import java.util.Optional;
+import java.util.List;
 
 /**
- * Activates another configuration file on the local daemon, for {@code sluice apply} and {@code
- * sluice rollback}.
- *
- * @param force whether to apply the file even if it would leave nothing running, or if an error in
- *     it would remove a running instance, service or server
+ * Passes an operator's file to the local daemon, for {@code sluice apply} and {@code sluice diff}.
+ * The daemon can read the file until {@link #close}.
  */
-record ConfigurationInstaller(Subcommand.Context context, boolean force) {
-  /** Copies a file into the runtime directory. */
-  static MainFileInstallation stage(Path file, RuntimeDir runtime) {
-    byte[] text;
+final class ConfigurationInstaller implements AutoCloseable {
+  final StagedFiles staged;
+  final LocalDirectorFiles director;
+  private final RuntimeDir runtime;
+  private final Terminal terminal;
+  private final Path file;
+  private final byte[] text;
+  private final Readers readers;
+
+  ConfigurationInstaller(Subcommand.Context context, Path file) {
+    this.runtime = context.runtime();
+    this.terminal = context.terminal();
+    this.file = file;
     try (var _ = DaemonUser.at(file)) {
       text = Files.readAllBytes(file);
+      readers = Readers.of(file);
     } catch (IOException e) {
       throw CommandException.failed("cannot read " + file + ": " + FileError.reason(e));
     }
+    director = new LocalDirectorFiles(runtime, DaemonClient.to(runtime));
+    staged = StagedFiles.named(runtime, file.toString());
     try {
-      return new MainFileInstallation(runtime, file.toString(), text);
-    } catch (AccessDeniedException e) {
-      throw CommandException.failed(
-          "only root and the daemon's user may pass it another configuration: run this as root");
-    } catch (IOException e) {
+      staged.writeMain(text);
+    } catch (CommandException e) {
       // If no daemon runs, this request throws and reports that as the real cause.
-      var _ = DaemonClient.status(runtime);
-      throw CommandException.failed(
-          "cannot pass the daemon %s: cannot write to %s: %s"
-              .formatted(file, runtime.directory(), FileError.reason(e)));
-    }
-  }
-
-  /** Activates a file on trial for the given time, without installing it. */
-  ReloadAnswer startTrial(Path file, Duration time, boolean mayUndo) {
-    try (var staged = stage(file, context.runtime())) {
-      checkUndoneChanges(file, staged, mayUndo);
-      int seconds = Math.toIntExact(Math.min(time.toSeconds(), Integer.MAX_VALUE));
-      return send(new Request.Apply(staged.candidate(), seconds, force));
-    }
-  }
-
-  /** Activates a file and installs it as the daemon's configuration file. */
-  ReloadAnswer install(Path file, boolean mayUndo) {
-    try (var staged = stage(file, context.runtime())) {
-      checkUndoneChanges(file, staged, mayUndo);
-      Path installed = Path.of(configFile());
-      Optional<String> warning =
-          Files.isReadable(installed) && Arrays.equals(Files.readAllBytes(installed), staged.text())
-              ? Optional.empty()
-              : new AcceptedConfigStore(context.runtime()).overwriteWarning(installed);
-      ReloadAnswer response = install(staged, installed, Readers.of(file), warning);
-      if (response.isApplied()) {
-        WorkingCopy.at(file)
-            .ifPresent(
-                copy -> copy.onMainFileApplied(staged.text(), context.terminal().err()::println));
+      if (!Files.exists(runtime.directory())) {
+        var _ = DaemonClient.status(runtime);
       }
-      return response;
-    } catch (IOException e) {
-      throw CommandException.failed("cannot read " + file + ": " + FileError.reason(e));
+      throw e;
     }
   }
 
-  /**
-   * Activates and installs a stored copy. The copy's own mode does not restrict who may read the
-   * installed file.
-   */
-  ReloadAnswer restore(Path copy) {
-    try (var staged = stage(copy, context.runtime())) {
-      Path installed = Path.of(configFile());
-      var store = new AcceptedConfigStore(context.runtime());
-      return install(staged, installed, Readers.EVERYBODY, store.rollbackWarning(installed));
-    }
+  /** Activates the file on trial for the given time, without installing it. */
+  ReloadAnswer startTrial(Duration time, boolean force, boolean mayUndo) {
+    checkUndoneChanges(mayUndo);
+    int seconds = Math.toIntExact(Math.min(time.toSeconds(), Integer.MAX_VALUE));
+    return DaemonClient.request(
+        runtime, new Request.Apply(staged.candidate(), seconds, force), ReloadAnswer.class);
   }
 
-  private void checkUndoneChanges(Path file, MainFileInstallation staged, boolean mayUndo) {
+  /** Activates the file, and installs it as the daemon's configuration file. */
+  ReloadAnswer install(boolean force, boolean mayUndo) {
+    checkUndoneChanges(mayUndo);
+    var change =
+        new LocalChange(
+            director,
+            staged.candidate(),
+            List.of(FileText.of(FileText.MAIN, text, readers)),
+            List.of(),
+            force);
+    List<String> kept = change.keptEdits();
+    ReloadAnswer response =
+        change.install(new CopiedFiles(director), ChangeNote.by(terminal.user()));
+    if (response.isApplied()) {
+      kept.forEach(sentence -> terminal.err().println("warning: " + sentence));
+      WorkingCopy.at(file).ifPresent(copy -> copy.onMainFileApplied(text, terminal.err()::println));
+    }
+    return response;
+  }
+
+  private void checkUndoneChanges(boolean mayUndo) {
     UndoneChangeCheck.checkLocally(
-        file, staged.text(), this::configFile, context.runtime(), mayUndo, context.terminal());
+        file, text, director.main(), runtime, mayUndo, terminal.wording(), terminal.err()::println);
   }
 
-  private ReloadAnswer install(
-      MainFileInstallation staged, Path installed, Readers readers, Optional<String> warning) {
-    try {
-      ReloadAnswer response = staged.install(installed, readers, force, this::send);
-      warning
-          .filter(_ -> response.isApplied())
-          .ifPresent(text -> context.terminal().err().println("warning: " + text));
-      return response;
-    } catch (IOException e) {
-      throw CommandException.failed(
-          "cannot install %s as %s: %s; the previous configuration stays active"
-              .formatted(staged.candidate().name(), installed, FileError.reason(e)));
-    }
-  }
-
-  /** Returns the path of the daemon's configuration file. */
-  String configFile() {
-    String file = DaemonClient.status(context.runtime()).configFile();
-    if (file == null) {
-      throw CommandException.failed("the daemon was started without a configuration file");
-    }
-    return file;
-  }
-
-  private ReloadAnswer send(Request request) {
-    return DaemonClient.request(context.runtime(), request, ReloadAnswer.class);
+  @Override
+  public void close() {
+    staged.close();
   }
 }

@@ -2,17 +2,18 @@ package dev.sluice.cli.config;
 
 import dev.sluice.api.ApiJson;
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.config.DiffAnswer;
 import dev.sluice.api.config.DriftAnswer;
 import dev.sluice.api.request.Request;
-import dev.sluice.cli.command.CommandException;
+import dev.sluice.api.rollout.FileText;
 import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
-import dev.sluice.cli.rollout.CandidateIncludes;
 import dev.sluice.linux.Advice;
+import dev.sluice.rollout.RolloutSourceFile;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
@@ -35,7 +36,7 @@ public final class DiffCommand implements Subcommand {
                 + " they are read from there, as 'apply --all' does. Otherwise they are read from"
                 + " the directory of the daemon's file.")
         .footer(
-            "The exit status is 0 if nothing would change, 3 if something would change, and"
+            "The exit status is 0 if nothing would change, 3 if something would change or an error is new, and"
                 + " 1 if the daemon would refuse the file.",
             "With --peer, it is 0 if all peers have the same services, 3 if a peer differs,"
                 + " and 1 if a peer cannot be compared.");
@@ -72,15 +73,12 @@ public final class DiffCommand implements Subcommand {
       answer = DaemonClient.request(context.runtime(), new Request.Diff(null), DiffAnswer.class);
     } else {
       Path path = OptionParsers.path("diff", file);
-      try (var candidateFile = ConfigurationInstaller.stage(path, context.runtime());
-          var includes = new CandidateIncludes(context.runtime(), candidateFile.candidate())) {
-        includes.stageSiblingIncludes(
-            path,
-            () -> Path.of(new ConfigurationInstaller(context, false).configFile()),
-            note -> context.terminal().err().println("note: " + note));
+      try (var call = new ConfigurationInstaller(context, path)) {
+        RolloutSourceFile.relativeIncludes(path)
+            .ifPresent(includes -> stageIncludes(call, path, includes, context.terminal().err()));
         answer =
             DaemonClient.request(
-                context.runtime(), new Request.Diff(candidateFile.candidate()), DiffAnswer.class);
+                context.runtime(), new Request.Diff(call.staged.candidate()), DiffAnswer.class);
       }
     }
     if (output == OutputFormat.JSON) {
@@ -97,9 +95,33 @@ public final class DiffCommand implements Subcommand {
         context.terminal().printError((of.isEmpty() ? "" : of + " would be refused: ") + refusal);
       }
     }
-    return answer.refused() != null
-        ? ExitCode.FAILED
-        : answer.changes().isEmpty() ? ExitCode.OK : ExitCode.NO;
+    return answer.refused() != null ? ExitCode.FAILED : matches(answer) ? ExitCode.OK : ExitCode.NO;
+  }
+
+  private static boolean matches(DiffAnswer answer) {
+    return answer.changes().isEmpty() && answer.newErrors().isEmpty();
+  }
+
+  /**
+   * Lets the daemon compare what {@code apply --all} would install: the included files beside a
+   * file that has a cluster block. If there are none, the daemon reads its installed files.
+   */
+  private static void stageIncludes(
+      ConfigurationInstaller call, Path file, List<FileText> includes, PrintStream err) {
+    Path daemonFolder = call.director.main().resolveSibling("");
+    if (daemonFolder.normalize().equals(file.toAbsolutePath().resolveSibling("").normalize())) {
+      return;
+    }
+    if (includes.stream().allMatch(include -> Path.of(include.name()).isAbsolute())) {
+      err.printf(
+          "note: the folder of %s has none of its included files, so they were read from %s; 'apply --all' needs a copy of the whole folder%n",
+          file, daemonFolder);
+    } else {
+      call.staged.write(call.director.main(), includes);
+      err.printf(
+          "note: the included files were read from the folder of %s, as 'apply --all' does; 'apply' without --all reads them from %s%n",
+          file, daemonFolder);
+    }
   }
 
   private static int comparePeers(OutputFormat output, Context context) {
@@ -123,13 +145,14 @@ public final class DiffCommand implements Subcommand {
    * would hide.
    */
   static void print(DiffAnswer answer, PrintStream out) {
-    if (answer.changes().isEmpty() && answer.refused() == null) {
+    if (matches(answer) && answer.refused() == null) {
       out.println(
           answer.configFile()
               + " matches the running configuration, generation "
               + answer.generation());
     }
     answer.changes().forEach(out::println);
+    answer.newErrors().forEach(error -> out.println(ReloadCommand.NEW_ERROR + error));
     answer.overridden().forEach(out::println);
   }
 }

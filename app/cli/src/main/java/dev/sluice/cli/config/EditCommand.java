@@ -4,8 +4,6 @@ import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
-import dev.sluice.cli.rollout.EditCall;
-import dev.sluice.cli.rollout.RolloutCall;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;

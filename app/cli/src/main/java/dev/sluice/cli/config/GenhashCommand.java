@@ -1,8 +1,8 @@
 package dev.sluice.cli.config;
 
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.check.HttpBodyDigester;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.config.model.check.Checker;

@@ -2,15 +2,16 @@ package dev.sluice.cli.config;
 
 import dev.sluice.api.ApiJson;
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.config.ReloadOutcome;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.rollout.RunningFiles;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;
+import dev.sluice.daemon.history.ChangeNote;
 import dev.sluice.linux.Advice;
 import dev.sluice.linux.Wording;
 import java.io.PrintStream;
@@ -26,6 +27,8 @@ import picocli.CommandLine.ParseResult;
  */
 public final class ReloadCommand implements Subcommand {
   private static final int MAX_FAULTS_SHOWN = 5;
+
+  static final String NEW_ERROR = "new error: ";
 
   @Override
   public void declare(CommandSpec spec) {
@@ -43,7 +46,7 @@ public final class ReloadCommand implements Subcommand {
         spec,
         "--force",
         "apply the file even if an error in it would remove a running instance, service"
-            + " or server, or if nothing would be left running");
+            + " or server, if nothing would be left running, or if a cluster's file has a new error");
     Declare.flag(spec, "--dry-run", "only report whether the daemon would accept the file");
     OutputFormat.declare(spec);
   }
@@ -62,24 +65,36 @@ public final class ReloadCommand implements Subcommand {
     OutputFormat output = OutputFormat.of(line);
     var request = new Request.Reload(line.hasMatchedOption("--force"));
     if (line.hasMatchedOption("--dry-run")) {
-      return dryRun(request, output, context);
+      var dryRun = Request.Guarded.of(request, true, null);
+      return printPreview(
+          DaemonClient.request(context.runtime(), dryRun, ReloadAnswer.class), output, context);
     }
-    ReloadAnswer answer = DaemonClient.request(context.runtime(), request, ReloadAnswer.class);
+    ReloadAnswer answer =
+        ChangeNote.during(
+            context.runtime(),
+            ChangeNote.by(context.terminal().user()),
+            () -> DaemonClient.request(context.runtime(), request, ReloadAnswer.class));
     return printResult(answer, output, context);
   }
 
-  private static int dryRun(Request.Reload reload, OutputFormat output, Context context) {
-    ReloadAnswer answer =
-        DaemonClient.request(
-            context.runtime(), Request.Guarded.of(reload, true, null), ReloadAnswer.class);
+  /** Prints the daemon's response to a dry run, and returns the exit status. */
+  static int printPreview(ReloadAnswer answer, OutputFormat output, Context context) {
     boolean possible = answer.result() == ReloadOutcome.POSSIBLE;
     PrintStream out = context.terminal().out();
     if (output == OutputFormat.JSON) {
       out.println(ApiJson.toJson(answer));
     } else if (possible) {
+      // The difference is all that a rollback's operator knows about its files.
+      List<String> changes = answer.changes();
+      boolean list = !changes.isEmpty() && (output == OutputFormat.WIDE || answer.active() != null);
       out.println(
-          answer.configFile() + " would be accepted: " + ReloadAnswer.summarize(answer.changes()));
+          answer.configFile()
+              + " would be accepted:"
+              + (list ? lines(changes, changes.size()) : " " + ReloadAnswer.summarize(changes))
+              + newErrors(answer)
+              + (answer.active() == null ? "" : "\nafterwards, " + answer.active()));
     } else {
+      printNewErrors(answer, context);
       throw CommandException.failed(
           answer.configFile().isEmpty()
               ? failureMessage(answer, context)
@@ -95,9 +110,13 @@ public final class ReloadCommand implements Subcommand {
       return answer.isApplied() ? ExitCode.OK : ExitCode.FAILED;
     }
     if (!answer.isApplied()) {
+      printNewErrors(answer, context);
       throw CommandException.failed(failureMessage(answer, context));
     }
     context.terminal().out().println(successMessage(answer, output == OutputFormat.WIDE));
+    if (answer.active() != null) {
+      context.terminal().out().println(answer.active());
+    }
     if (!answer.changes().isEmpty() && hasOtherDirectors(context)) {
       String advice =
           context.terminal().wording().command("sluice apply " + answer.configFile() + " --all");
@@ -143,7 +162,23 @@ public final class ReloadCommand implements Subcommand {
                 + answer.configFile()
                 + "'")
         + (list ? lines(changes, changes.size()) : "")
-        + faults(answer.fileFaults(), all ? Integer.MAX_VALUE : MAX_FAULTS_SHOWN);
+        + newErrors(answer)
+        + faults(
+            answer.fileFaults().stream()
+                .filter(fault -> !answer.newErrors().contains(fault))
+                .toList(),
+            all ? Integer.MAX_VALUE : MAX_FAULTS_SHOWN);
+  }
+
+  private static String newErrors(ReloadAnswer answer) {
+    return lines(answer.newErrors().stream().map(NEW_ERROR::concat).toList(), Integer.MAX_VALUE);
+  }
+
+  /** A refusal names its first cause, so a single error needs no list. */
+  private static void printNewErrors(ReloadAnswer answer, Context context) {
+    if (answer.newErrors().size() > 1) {
+      answer.newErrors().forEach(error -> context.terminal().err().println(NEW_ERROR + error));
+    }
   }
 
   private static String lines(List<String> all, int maxLines) {

@@ -2,6 +2,7 @@ package dev.sluice.cli.doctor;
 
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.control.ControlClient;
 import dev.sluice.api.control.ControlClient.NoDaemonException;
 import dev.sluice.api.control.ControlClient.RefusedException;
@@ -9,7 +10,6 @@ import dev.sluice.api.control.CurrentNetns;
 import dev.sluice.api.control.StuckDaemon;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.status.StatusReport;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.OutputFormat;

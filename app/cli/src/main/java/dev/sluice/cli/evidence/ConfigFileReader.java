@@ -1,14 +1,14 @@
 package dev.sluice.cli.evidence;
 
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.control.ControlClient;
 import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.StoredRevision;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.doctor.SystemServiceCheck;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
-import dev.sluice.daemon.reload.AcceptedConfigStore;
+import dev.sluice.daemon.history.AcceptedConfigStore;
 import dev.sluice.diagnose.otherdaemons.DaemonDirectories;
 import dev.sluice.diagnose.otherdaemons.OtherDaemon;
 import dev.sluice.linux.FileError;
@@ -71,10 +71,7 @@ final class ConfigFileReader {
   static List<Map<String, String>> accepted(RuntimeDir runtime) {
     var store = new AcceptedConfigStore(runtime);
     List<Map<String, String>> all = new ArrayList<>();
-    if (store.historyIfCurrent().isEmpty()) {
-      store.activeMainFile().ifPresent(main -> all.add(byName(List.of(main))));
-    }
-    for (StoredRevision revision : store.history()) {
+    for (StoredRevision revision : store.recent()) {
       all.add(byName(revision.files().files()));
     }
     if (all.isEmpty()) {

@@ -1,8 +1,8 @@
 package dev.sluice.cli.evidence;
 
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.cli.command.BuildVersion;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.diagnose.otherdaemons.DaemonDirectories;
 import dev.sluice.linux.HostName;
 import dev.sluice.linux.process.HostToolRunner;

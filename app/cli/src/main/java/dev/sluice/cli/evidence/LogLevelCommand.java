@@ -2,9 +2,9 @@ package dev.sluice.cli.evidence;
 
 import dev.sluice.api.ApiJson;
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.trace.LogLevelAnswer;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.DurationParser;

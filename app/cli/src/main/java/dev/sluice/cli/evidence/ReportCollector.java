@@ -1,12 +1,12 @@
 package dev.sluice.cli.evidence;
 
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.event.Event;
 import dev.sluice.api.event.EventList;
 import dev.sluice.api.event.EventQuestion;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.trace.ProcessReport;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.cli.command.Terminal;

@@ -1,9 +1,9 @@
 package dev.sluice.cli.handover;
 
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.rollout.Member;
 import dev.sluice.api.rollout.RunningFiles;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.config.ConfigEnvironment;

@@ -1,10 +1,10 @@
 package dev.sluice.cli.help;
 
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.status.StatusReport;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.ObjectKindAlias;

@@ -1,7 +1,7 @@
 package dev.sluice.cli.help;
 
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.input.RequestErrorMessages;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.linux.SpellingSuggestions;
 import java.util.Arrays;

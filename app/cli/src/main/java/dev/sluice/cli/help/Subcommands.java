@@ -1,5 +1,6 @@
 package dev.sluice.cli.help;
 
+import dev.sluice.api.command.CommandException;
 import dev.sluice.cli.change.AddCommand;
 import dev.sluice.cli.change.BlockCommand;
 import dev.sluice.cli.change.DrainCommand;
@@ -9,7 +10,6 @@ import dev.sluice.cli.change.ResetCommand;
 import dev.sluice.cli.change.SetCommand;
 import dev.sluice.cli.change.UnblockCommand;
 import dev.sluice.cli.change.UndrainCommand;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.cli.config.AnnounceConfigCommand;
 import dev.sluice.cli.config.ApplyCommand;
@@ -18,6 +18,7 @@ import dev.sluice.cli.config.DiffCommand;
 import dev.sluice.cli.config.EditCommand;
 import dev.sluice.cli.config.FmtCommand;
 import dev.sluice.cli.config.GenhashCommand;
+import dev.sluice.cli.config.HistoryCommand;
 import dev.sluice.cli.config.KubernetesConfigCommand;
 import dev.sluice.cli.config.ReloadCommand;
 import dev.sluice.cli.config.RollbackCommand;
@@ -94,7 +95,8 @@ public final class Subcommands {
                   new Entry("check", "test a configuration file, as keepalived -t does"),
                   new Entry("diff", "show what a configuration file would change"),
                   new Entry("apply", "activate a file on this director, or on all directors"),
-                  new Entry("rollback", "restore the previous configuration"),
+                  new Entry("history", "list this director's earlier configurations"),
+                  new Entry("rollback", "restore an earlier configuration"),
                   new Entry("reload", "reload this director's configuration file"),
                   new Entry("fmt", "format a configuration file"),
                   new Entry("simulate", "simulate failures with your configuration"))),
@@ -153,6 +155,7 @@ public final class Subcommands {
       case "edit" -> new EditCommand();
       case "apply" -> new ApplyCommand();
       case "rollback" -> new RollbackCommand();
+      case "history" -> new HistoryCommand();
       case "stop" -> new StopCommand();
       case "switchover" -> new SwitchoverCommand();
       case "check" -> new CheckConfigCommand();

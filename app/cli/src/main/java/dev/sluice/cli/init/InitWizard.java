@@ -1,6 +1,6 @@
 package dev.sluice.cli.init;
 
-import dev.sluice.cli.command.CommandException;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.config.model.global.Cluster;
 import dev.sluice.linux.Addresses;

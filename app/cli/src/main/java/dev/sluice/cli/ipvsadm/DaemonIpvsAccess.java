@@ -1,6 +1,7 @@
 package dev.sluice.cli.ipvsadm;
 
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.control.ControlClient;
 import dev.sluice.api.control.ControlClient.NoDaemonException;
 import dev.sluice.api.control.ControlClient.RefusedException;
@@ -11,7 +12,6 @@ import dev.sluice.api.ipvs.IpvsKey;
 import dev.sluice.api.ipvs.IpvsOutcome;
 import dev.sluice.api.ipvs.IpvsTable;
 import dev.sluice.api.request.Request;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
 import java.io.PrintStream;
 import java.util.ArrayList;

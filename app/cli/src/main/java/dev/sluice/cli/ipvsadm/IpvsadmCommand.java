@@ -2,13 +2,13 @@ package dev.sluice.cli.ipvsadm;
 
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.ipvs.IpvsChange;
 import dev.sluice.api.ipvs.IpvsDaemon;
 import dev.sluice.api.ipvs.IpvsKey;
 import dev.sluice.api.ipvs.IpvsListingSorter;
 import dev.sluice.api.ipvs.IpvsOutcome;
 import dev.sluice.api.ipvs.IpvsTable;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Terminal;
 import java.io.InputStream;
 import java.util.ArrayList;

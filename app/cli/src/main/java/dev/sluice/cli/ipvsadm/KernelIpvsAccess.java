@@ -1,11 +1,11 @@
 package dev.sluice.cli.ipvsadm;
 
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.ipvs.IpvsChange;
 import dev.sluice.api.ipvs.IpvsKey;
 import dev.sluice.api.ipvs.IpvsOutcome;
 import dev.sluice.api.ipvs.IpvsTable;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.daemon.ipvs.table.KernelIpvsRuleTable;
 import dev.sluice.daemon.ipvs.table.MissedServices;
 import dev.sluice.daemon.plane.LastPlaneKindFile;

@@ -2,13 +2,13 @@ package dev.sluice.cli.keepalived;
 
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.control.ControlClient;
 import dev.sluice.api.control.ControlClient.NoDaemonException;
 import dev.sluice.api.control.ControlClient.RefusedException;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.status.StatusReport;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.ProcessCommandLine;
 import dev.sluice.cli.command.Terminal;
 import dev.sluice.daemon.process.RunOptions;

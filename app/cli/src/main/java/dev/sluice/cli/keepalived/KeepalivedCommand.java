@@ -2,8 +2,8 @@ package dev.sluice.cli.keepalived;
 
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.cli.command.BuildVersion;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.ProcessCommandLine;
 import dev.sluice.cli.command.Terminal;

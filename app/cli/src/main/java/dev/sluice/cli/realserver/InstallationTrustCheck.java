@@ -1,6 +1,6 @@
 package dev.sluice.cli.realserver;
 
-import dev.sluice.cli.command.CommandException;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.linux.TrustedPath;
 import dev.sluice.linux.TrustedPath.ForeignPathException;
 import java.io.File;

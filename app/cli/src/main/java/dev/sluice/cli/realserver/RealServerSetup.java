@@ -1,6 +1,6 @@
 package dev.sluice.cli.realserver;
 
-import dev.sluice.cli.command.CommandException;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.cli.realserver.KernelSettings.AssignedAddress;
 import dev.sluice.cli.realserver.RealServerUndoLog.Change;
 import dev.sluice.config.model.forwarding.FullNat;

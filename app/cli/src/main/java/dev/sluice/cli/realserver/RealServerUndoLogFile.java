@@ -1,6 +1,6 @@
 package dev.sluice.cli.realserver;
 
-import dev.sluice.cli.command.CommandException;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.state.AtomicFile;
 import dev.sluice.linux.state.StateFileChecksum;

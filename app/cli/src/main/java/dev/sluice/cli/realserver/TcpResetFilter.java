@@ -1,6 +1,6 @@
 package dev.sluice.cli.realserver;
 
-import dev.sluice.cli.command.CommandException;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.process.HostToolRunner;
 import dev.sluice.linux.process.HostToolRunner.Result;

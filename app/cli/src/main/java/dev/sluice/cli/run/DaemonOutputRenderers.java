@@ -1,6 +1,6 @@
 package dev.sluice.cli.run;
 
-import dev.sluice.cli.command.CommandWording;
+import dev.sluice.api.command.CommandWording;
 import dev.sluice.cli.ipvsadm.IpvsadmListingRenderer;
 import dev.sluice.cli.status.StatusReportFormatter;
 import dev.sluice.cli.top.TopServiceSummary;

@@ -1,7 +1,7 @@
 package dev.sluice.cli.run;
 
+import dev.sluice.api.command.CommandException;
 import dev.sluice.cli.command.BuildVersion;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;

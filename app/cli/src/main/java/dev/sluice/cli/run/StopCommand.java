@@ -2,12 +2,12 @@ package dev.sluice.cli.run;
 
 import dev.sluice.api.ApiJson;
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.control.ControlClient.Connection;
 import dev.sluice.api.control.ControlClient.NoDaemonException;
 import dev.sluice.api.control.ControlClient.RefusedException;
 import dev.sluice.api.maintenance.StopAnswer;
 import dev.sluice.api.request.Request;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;

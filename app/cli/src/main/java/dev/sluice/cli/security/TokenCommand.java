@@ -1,9 +1,9 @@
 package dev.sluice.cli.security;
 
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.token.Token;
 import dev.sluice.api.token.TokenStore;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;

@@ -1,6 +1,6 @@
 package dev.sluice.cli.simulate;
 
-import dev.sluice.cli.command.CommandException;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OptionParsers;
 import dev.sluice.cli.command.OutputFormat;

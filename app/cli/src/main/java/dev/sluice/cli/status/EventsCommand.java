@@ -2,11 +2,11 @@ package dev.sluice.cli.status;
 
 import dev.sluice.api.ApiJson;
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.event.Event;
 import dev.sluice.api.event.EventList;
 import dev.sluice.api.event.EventQuestion;
 import dev.sluice.api.request.Request;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.DurationParser;

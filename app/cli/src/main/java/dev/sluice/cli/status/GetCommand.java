@@ -1,9 +1,9 @@
 package dev.sluice.cli.status;
 
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.override.BlockList;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.status.StatusReport;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.ObjectKindAlias;
 import dev.sluice.cli.command.OutputFormat;

@@ -1,8 +1,8 @@
 package dev.sluice.cli.status;
 
+import dev.sluice.api.command.CommandWording;
 import dev.sluice.api.control.ControlClient.RefusedException;
 import dev.sluice.api.request.Request;
-import dev.sluice.cli.command.CommandWording;
 import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.cli.command.OutputFormat;
 import dev.sluice.cli.command.Subcommand;

@@ -1,5 +1,6 @@
 package dev.sluice.cli.status;
 
+import dev.sluice.api.command.CommandWording;
 import dev.sluice.api.status.HookOrigin;
 import dev.sluice.api.status.PlaneType;
 import dev.sluice.api.status.SourceReport;
@@ -8,7 +9,6 @@ import dev.sluice.api.status.StatusReport.Bfd;
 import dev.sluice.api.status.StatusReport.ConnectionTable;
 import dev.sluice.api.status.StatusReport.Interface;
 import dev.sluice.api.status.StatusReport.Plane;
-import dev.sluice.cli.command.CommandWording;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.text.ProblemAndSymptomFormatter;
 import dev.sluice.cli.text.RemedyDeduplicator;

@@ -1,7 +1,7 @@
 package dev.sluice.cli.text;
 
+import dev.sluice.api.command.CommandWording;
 import dev.sluice.api.problem.Problem;
-import dev.sluice.cli.command.CommandWording;
 import java.util.HashMap;
 import java.util.Map;
 

@@ -1,6 +1,6 @@
 package dev.sluice.cli.top;
 
-import dev.sluice.cli.command.CommandException;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.cli.top.StyledLine.Span;
 import dev.sluice.cli.top.StyledLine.Style;
 import java.io.FileDescriptor;

@@ -1,8 +1,8 @@
 package dev.sluice.cli.top;
 
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChangesAnswer;
-import dev.sluice.cli.command.CommandException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,10 +1,10 @@
 package dev.sluice.cli.why;
 
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.trace.CaptureAnswer;
 import dev.sluice.api.trace.TraceQuestion;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.linux.FileError;

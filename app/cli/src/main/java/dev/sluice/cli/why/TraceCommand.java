@@ -2,10 +2,10 @@ package dev.sluice.cli.why;
 
 import dev.sluice.api.ApiJson;
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.trace.TraceAnswer;
 import dev.sluice.api.trace.TraceQuestion;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OutputFormat;

@@ -2,11 +2,11 @@ package dev.sluice.cli.why;
 
 import dev.sluice.api.ApiJson;
 import dev.sluice.api.ExitCode;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.trace.WhichAnswer;
 import dev.sluice.api.trace.WhichQuestion;
 import dev.sluice.api.why.WhyService;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.DaemonClient;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.OutputFormat;

@@ -1,5 +1,6 @@
 package dev.sluice.cli.why;
 
+import dev.sluice.api.command.CommandException;
 import dev.sluice.api.control.ControlClient.Connection;
 import dev.sluice.api.control.ControlClient.NoDaemonException;
 import dev.sluice.api.control.ControlClient.RefusedException;
@@ -13,7 +14,6 @@ import dev.sluice.api.why.WhyAnnounced;
 import dev.sluice.api.why.WhyAnswer;
 import dev.sluice.api.why.WhyReal;
 import dev.sluice.api.why.WhyService;
-import dev.sluice.cli.command.CommandException;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.ObjectKindAlias;
 import dev.sluice.cli.command.OutputFormat;

@@ -11,6 +11,7 @@ import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.config.ReloadOutcome;
 import dev.sluice.api.control.ControlServer;
 import dev.sluice.api.request.Request;
+import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.testing.Samples;
 import dev.sluice.cli.CommandLine;
 import java.io.IOException;
@@ -60,7 +61,9 @@ class ConfigurationVerbsTest {
                 candidate == null ? List.of() : List.of("vrrp_instance web added"),
                 List.of(),
                 refuses ? "line 3 is wrong" : null,
-                List.of()));
+                List.of(),
+                List.of(),
+                null));
       }
       case Request.Apply apply -> {
         asked.add("apply " + text(apply.candidate()) + " " + apply.seconds());
@@ -74,6 +77,19 @@ class ConfigurationVerbsTest {
         }
         yield reload(List.of());
       }
+      case Request.ListFiles _ ->
+          Answer.of(
+              new RunningFiles(
+                  inForce.toString(),
+                  List.of(),
+                  List.of(),
+                  onTrial ? RunningFiles.Trial.OPERATOR : RunningFiles.Trial.NONE,
+                  List.of(),
+                  false,
+                  List.of(),
+                  null,
+                  Map.of()));
+      case Request.Guarded _ -> reload(List.of());
       case Request.Rollback _ -> {
         asked.add("rollback");
         yield onTrial
@@ -88,7 +104,10 @@ class ConfigurationVerbsTest {
                     List.of(),
                     "no trial",
                     List.of(),
-                    List.of()));
+                    List.of(),
+                    List.of(),
+                    null,
+                    null));
       }
       case Request.Status _ -> Answer.of(Samples.status("{\"config_file\":\"" + inForce + "\"}"));
       default -> Answer.of(new Failure("not asked for"));
@@ -107,9 +126,23 @@ class ConfigurationVerbsTest {
                 List.of(),
                 "line 3 is wrong",
                 List.of(),
-                List.of())
+                List.of(),
+                List.of(),
+                null,
+                null)
             : new ReloadAnswer(
-                ReloadOutcome.IN_FORCE, "file", 4, 0, 0, changes, null, List.of(), List.of()));
+                ReloadOutcome.IN_FORCE,
+                "file",
+                4,
+                0,
+                0,
+                changes,
+                null,
+                List.of(),
+                List.of(),
+                List.of(),
+                null,
+                null));
   }
 
   private String text(@Nullable Candidate candidate) {
@@ -181,47 +214,15 @@ class ConfigurationVerbsTest {
   }
 
   @Test
-  void aPrivateFileStaysPrivateAlsoWhenItComesBack() throws IOException {
+  void aPrivateFileStaysPrivate() throws IOException {
     Path _ = Files.setPosixFilePermissions(other, PosixFilePermissions.fromString("rw-------"));
     run("apply " + other);
     assertThat(List.of(mode(inForce), mode(inForce.resolveSibling("sluice.conf.previous"))))
         .containsOnly("rw-------");
-    run("apply " + Files.writeString(folder.resolve("public.conf"), "public"));
-    Path _ = Files.setPosixFilePermissions(inForce, PosixFilePermissions.fromString("rw-r--r--"));
-    kept("public", "new");
-    run("rollback");
-    assertThat(inForce).hasContent("new");
-    assertThat(mode(inForce)).isEqualTo("rw-------");
   }
 
   private static String mode(Path file) throws IOException {
     return PosixFilePermissions.toString(Files.getPosixFilePermissions(file));
-  }
-
-  /** What the daemon has kept: the texts that came into force last. */
-  private void kept(String running, String previous) throws IOException {
-    Path state = Files.createDirectories(folder.resolve("state"));
-    Path _ = Files.writeString(state.resolve("running.conf"), running);
-    Path _ = Files.writeString(state.resolve("previous.conf"), previous);
-  }
-
-  @Test
-  void whatRanBeforeComesBackAfterAnEditInPlace() throws IOException {
-    Path beside = Files.writeString(inForce.resolveSibling("sluice.conf.previous"), "of last year");
-    Path _ = Files.writeString(inForce, "edited");
-    kept("edited", "old");
-    assertThat(run("rollback").exitCode()).isZero();
-    assertThat(asked).containsExactly("rollback", "apply old 60", "reload old");
-    assertThat(inForce).hasContent("old");
-    assertThat(beside).hasContent("edited");
-  }
-
-  @Test
-  void afterAFailedTrialOfTheDaemonsOwnFileItSaysAgainWhatRuns() throws IOException {
-    Path _ = Files.writeString(inForce, "failed");
-    kept("runs", "older");
-    assertThat(run("rollback").exitCode()).isZero();
-    assertThat(inForce).hasContent("runs");
   }
 
   @Test
@@ -253,7 +254,7 @@ class ConfigurationVerbsTest {
     assertThat(result.err()).contains("cannot install " + other + " as " + inForce);
     assertThat(asked).containsExactly("apply new 60", "rollback");
     assertThat(inForce).hasContent("old");
-    assertThat(folder.resolve("etc").toFile().list()).hasSize(2);
+    assertThat(folder.resolve("etc").toFile().list()).noneMatch(name -> name.endsWith(".new"));
   }
 
   @Test

@@ -3,7 +3,7 @@ package dev.sluice.cli.realserver;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.sluice.cli.command.CommandException;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.cli.realserver.KernelSettings.AssignedAddress;
 import java.net.InetAddress;
 import java.nio.file.Files;

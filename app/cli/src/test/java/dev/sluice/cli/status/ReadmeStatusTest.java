@@ -2,10 +2,10 @@ package dev.sluice.cli.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.command.CommandWording;
 import dev.sluice.api.status.ServiceProblemFormatter;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.testing.Samples;
-import dev.sluice.cli.command.CommandWording;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -3,6 +3,7 @@ package dev.sluice.cli.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.ApiJson;
+import dev.sluice.api.command.CommandWording;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Severity;
@@ -26,7 +27,6 @@ import dev.sluice.api.status.StatusReport.SyncGroup;
 import dev.sluice.api.status.SymptomKind;
 import dev.sluice.api.status.VrrpReport;
 import dev.sluice.api.testing.Samples;
-import dev.sluice.cli.command.CommandWording;
 import dev.sluice.cli.text.HumanUnits;
 import dev.sluice.cli.text.ProblemReports;
 import java.io.ByteArrayOutputStream;

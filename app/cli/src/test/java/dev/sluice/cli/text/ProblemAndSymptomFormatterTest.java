@@ -7,11 +7,11 @@ import static dev.sluice.cli.text.ProblemReports.peer;
 import static dev.sluice.cli.text.ProblemReports.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.sluice.api.command.CommandWording;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
 import dev.sluice.api.problem.Severity;
 import dev.sluice.api.problem.Subject;
-import dev.sluice.cli.command.CommandWording;
 import dev.sluice.cli.status.StatusReportFormatter;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;

@@ -6,6 +6,8 @@ import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.Readers;
 import dev.sluice.api.rollout.StoredRevision;
 import dev.sluice.config.LoadResult;
+import dev.sluice.daemon.history.AcceptedConfigStore;
+import dev.sluice.daemon.history.ChangeNote;
 import dev.sluice.linux.FileError;
 import dev.sluice.linux.thread.BackgroundPoll;
 import java.io.IOException;
@@ -19,7 +21,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,14 +43,23 @@ final class AcceptedConfigRecorder {
   /** The newest files if writing them failed. Only the disk executor sets this field. */
   private volatile @Nullable Accepted unwritten;
 
+  private CompletableFuture<?> lastWrite = CompletableFuture.completedFuture(null);
+
   /**
    * Files that wait to be written.
    *
-   * @param complete whether these are all files, exactly as the daemon has loaded them
+   * @param mainOnly whether the included files could not be read as the daemon has loaded them
    * @param keepsLists whether access lists of an earlier revision stay active
    */
   private record Accepted(
-      FileSet files, boolean complete, boolean keepsLists, String source, Instant at) {}
+      Path main,
+      FileSet files,
+      boolean mainOnly,
+      boolean keepsLists,
+      List<String> errors,
+      String source,
+      StoredRevision.Note note,
+      Instant at) {}
 
   AcceptedConfigRecorder(RuntimeDir directories, Executor disk) {
     this.store = new AcceptedConfigStore(directories);
@@ -68,14 +81,38 @@ final class AcceptedConfigRecorder {
     if (!Objects.equals(files.checksums().get(FileText.MAIN), checksums.get(FileText.MAIN))) {
       return; // The file was edited during the reload, so its text has never been active.
     }
+    boolean complete = files.checksums().equals(checksums);
     var accepted =
         new Accepted(
-            files,
-            files.checksums().equals(checksums),
+            main,
+            complete ? files : new FileSet(files.find(FileText.MAIN).stream().toList()),
+            !complete,
             loaded.keptAccessList().isPresent(),
+            List.copyOf(BrokenConfigReloadGuard.identities(loaded)),
             source,
+            ChangeNote.take(store.runtime()).orElse(ChangeNote.by("")),
             Instant.now());
-    disk.execute(() -> write(accepted, false));
+    lastWrite = CompletableFuture.runAsync(() -> write(accepted, false), disk);
+  }
+
+  /** Returns the write of the last accepted files, which may still be running. */
+  CompletableFuture<?> lastWrite() {
+    return lastWrite;
+  }
+
+  /**
+   * Returns whether these files had an error with this identity when they were last accepted. If
+   * that is unknown, every error counts as an old one.
+   */
+  Predicate<String> errorsOf(Map<String, String> checksums) {
+    return store
+        .all()
+        .filter(revision -> revision.matches(checksums))
+        .findFirst()
+        .map(StoredRevision::details)
+        .map(StoredRevision.Details::errors)
+        .<Predicate<String>>map(errors -> Set.copyOf(errors)::contains)
+        .orElse(_ -> true);
   }
 
   /** Remembers a refusal for the next start, if the refused files are the installed files. */
@@ -103,7 +140,7 @@ final class AcceptedConfigRecorder {
     for (String name : names) {
       Path file = name.equals(FileText.MAIN) ? main : main.resolveSibling(name);
       try {
-        FileError.requireRegularFile(file);
+        FileError.requireRegularFile(file.toRealPath());
         files.add(
             FileText.of(name, Files.readAllBytes(file), Readers.of(file, main.resolveSibling(""))));
       } catch (IOException _) {
@@ -123,19 +160,30 @@ final class AcceptedConfigRecorder {
   }
 
   private void write(Accepted accepted, boolean isRetry) {
-    Optional<byte[]> main = accepted.files.find(FileText.MAIN).map(FileText::bytes);
-    if (main.isEmpty()) {
-      return;
-    }
-    String lossMessage = "a configuration that was kept for 'sluice rollback' is lost";
+    byte[] main = accepted.files.find(FileText.MAIN).orElseThrow().bytes();
+    String lossMessage = "the plain copy of an earlier configuration is lost";
+    StoredRevision.Note note = accepted.note;
     try {
-      if (isRetry) {
-        store.mainFiles().addAgain(main.get(), lossMessage);
-      } else {
-        store.mainFiles().add(main.get(), lossMessage);
+      var details =
+          new StoredRevision.Details(
+              note.author(),
+              note.rolledOut() == null,
+              others(accepted),
+              note.copies(),
+              accepted.errors,
+              accepted.mainOnly);
+      // A retry may concern only the plain copy.
+      if (!isRetry
+          || store
+              .newest()
+              .filter(newest -> newest.millis() == accepted.at.toEpochMilli())
+              .isEmpty()) {
+        store.add(accepted.files, accepted.source, details, accepted.at, accepted.keepsLists);
       }
-      if (accepted.complete) {
-        store.add(accepted.files, accepted.source, accepted.at, accepted.keepsLists);
+      if (isRetry) {
+        store.mainFiles().addAgain(main, lossMessage);
+      } else {
+        store.mainFiles().add(main, lossMessage);
       }
       unwritten = null;
     } catch (IOException e) {
@@ -143,8 +191,18 @@ final class AcceptedConfigRecorder {
       LOG.log(
           isRetry ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING,
           "''sluice rollback'' will not be able to restore this configuration after the next change: cannot write {0}: {1}; it is retried every second",
-          store.runtime().runningFile(),
+          store.folder(),
           FileError.reason(e));
     }
+  }
+
+  /** Returns the files of the last rollout that only other directors include. */
+  private List<FileText> others(Accepted accepted) {
+    List<String> rolledOut = accepted.note.rolledOut();
+    List<FileText> known =
+        rolledOut == null
+            ? store.newest().map(store::others).orElse(List.of())
+            : readInstalled(accepted.main, Set.copyOf(rolledOut)).files();
+    return known.stream().filter(file -> accepted.files.find(file.name()).isEmpty()).toList();
   }
 }

@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>a file that would remove everything that is running, because it is probably still being
  *       written;
  *   <li>a file that has a new error and would remove something that is running;
- *   <li>a file whose errors hide {@code allow} or {@code deny} lines.
+ *   <li>a file whose errors hide {@code allow} or {@code deny} lines;
+ *   <li>in a cluster, a file with a new unknown keyword or invalid value.
  * </ul>
  *
  * <p>{@link ReloadPreview} applies these rules. They do no I/O.
@@ -59,6 +60,18 @@ public final class BrokenConfigReloadGuard {
    */
   private static final Set<String> EMPTY_INCLUDE_CODES =
       Set.of("include-no-match", "include-empty");
+
+  /** The codes of invalid values that the parser replaces or cuts, so that nothing is dropped. */
+  private static final Set<String> CORRECTED_VALUE_CODES =
+      Set.of("advert-interval", "extra-words", "hysteresis-too-large");
+
+  /** The codes of errors that depend on the host, and not on the text. */
+  private static final Set<String> HOST_CODES =
+      Set.of(
+          "no-such-interface",
+          SslFileProblem.UNREADABLE,
+          LoadResult.DEFECTIVE_SCRIPT,
+          LoadResult.DEFECTIVE_NOTIFY_SCRIPT);
 
   /** Matches the configuration lines that name a script. */
   private static final Pattern SCRIPT_LINE =
@@ -245,6 +258,48 @@ public final class BrokenConfigReloadGuard {
     return faults;
   }
 
+  /** Returns the identities of the diagnostics for which a reload can refuse a file. */
+  static Set<String> identities(LoadResult file) {
+    Set<Diagnostic> scripts = Set.copyOf(file.scriptsNotRun());
+    return file.diagnostics().stream()
+        .filter(d ->
+            d.severity().compareTo(Diagnostic.Severity.ERROR) >= 0
+                || scripts.contains(d)
+                || breaksStructure(d)
+                || EMPTY_INCLUDE_CODES.contains(d.code()))
+        .map(BrokenConfigReloadGuard::identity)
+        .collect(Collectors.toSet());
+  }
+
+  /** Returns the file as if it lacked the errors with these identities. */
+  static LoadResult without(Predicate<String> errors, LoadResult file) {
+    return new LoadResult(
+        file.configuration(),
+        file.diagnostics().stream()
+            .filter(d -> d.severity() == Diagnostic.Severity.FATAL || !errors.test(identity(d)))
+            .toList(),
+        file.verdict(),
+        file.positions());
+  }
+
+  /**
+   * Returns why a cluster refuses a file with a new unknown keyword or invalid value, or null. The
+   * line would be ignored, although its author expects an effect.
+   */
+  static @Nullable Diagnosis checkNewMistakes(
+      LoadResult running, LoadResult next, String subcommand) {
+    if (running.configuration().cluster() == null) {
+      return null;
+    }
+    Set<Diagnostic> losses = Set.copyOf(next.losses());
+    return CandidateConfigFaultFinder.newDiagnostics(running, next).stream()
+        .filter(d -> losses.contains(d) || CORRECTED_VALUE_CODES.contains(d.code()))
+        .filter(d -> !HOST_CODES.contains(d.code()) && !EMPTY_INCLUDE_CODES.contains(d.code()))
+        .findFirst()
+        .map(d -> overridable(locationPrefix(d) + d.message(), d, subcommand, ""))
+        .orElse(null);
+  }
+
   private static String identity(Diagnostic d) {
     return d.code() + " " + d.message();
   }
@@ -259,12 +314,18 @@ public final class BrokenConfigReloadGuard {
   }
 
   private static Diagnosis overridable(String fact, @Nullable Diagnostic cause, String subcommand) {
+    return overridable(
+        fact, cause, subcommand, ", or the line 'allow_empty_reload' in global_defs");
+  }
+
+  private static Diagnosis overridable(
+      String fact, @Nullable Diagnostic cause, String subcommand, String alternative) {
     String fix = cause == null ? "" : cause.remedy();
     return new Overridable(
             fact,
             fix,
             (fix.isEmpty() ? "if" : fix.endsWith("?") ? " If" : "; if") + " that is intended, ",
-            ", or the line 'allow_empty_reload' in global_defs")
+            alternative)
         .advising(ReloadAnswer.forceCommand(subcommand));
   }
 

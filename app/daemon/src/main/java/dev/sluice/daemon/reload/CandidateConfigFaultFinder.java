@@ -24,6 +24,7 @@ import java.util.stream.Stream;
  */
 final class CandidateConfigFaultFinder {
   private static final String NOPREEMPT_CODE = "weight-with-nopreempt";
+  private static final int MAX_LISTED = 20;
 
   private CandidateConfigFaultFinder() {}
 
@@ -33,17 +34,16 @@ final class CandidateConfigFaultFinder {
    * @param absent the files that {@code next} names and that this host lacks
    */
   static List<Fault> find(LoadResult running, LoadResult next, List<ReferencedFile> absent) {
-    Map<String, List<Diagnostic>> before = byIdentity(running);
+    Set<Diagnostic> fresh = Set.copyOf(newDiagnostics(running, next));
     Set<Diagnostic> scripts = scriptDiagnostics(next);
     List<Fault> all = new ArrayList<>();
     byIdentity(next)
         .forEach((identity, occurrences) -> {
-          // If the same error occurs more often than before, one occurrence is new. It is
-          // impossible to say which, so all of them count as new.
-          boolean known = before.getOrDefault(identity, List.of()).size() >= occurrences.size();
           for (Diagnostic d : occurrences) {
             boolean missing = scripts.contains(d) || d.code().equals(SslFileProblem.UNREADABLE);
-            all.add(new Fault(occurrences.size() + " " + identity, describe(d), known, missing));
+            all.add(
+                new Fault(
+                    occurrences.size() + " " + identity, describe(d), !fresh.contains(d), missing));
           }
         });
     if (!absent.isEmpty()) {
@@ -60,6 +60,29 @@ final class CandidateConfigFaultFinder {
       }
     }
     return all;
+  }
+
+  /**
+   * Returns the errors and the unusable scripts that only {@code next} has. If the same error
+   * occurs more often than before, it is impossible to say which one is new, so all of them count.
+   */
+  static List<Diagnostic> newDiagnostics(LoadResult running, LoadResult next) {
+    Map<String, List<Diagnostic>> before = byIdentity(running);
+    return byIdentity(next).entrySet().stream()
+        .filter(all -> before.getOrDefault(all.getKey(), List.of()).size() < all.getValue().size())
+        .flatMap(all -> all.getValue().stream())
+        .toList();
+  }
+
+  /** Returns a sentence for each of the first {@link #newDiagnostics}. */
+  static List<String> newErrors(LoadResult running, LoadResult next) {
+    List<Diagnostic> all = newDiagnostics(running, next);
+    List<String> listed = new ArrayList<>();
+    all.stream().limit(MAX_LISTED).forEach(d -> listed.add(describe(d)));
+    if (all.size() > MAX_LISTED) {
+      listed.add((all.size() - MAX_LISTED) + " more errors; 'sluice check' shows all");
+    }
+    return listed;
   }
 
   /**

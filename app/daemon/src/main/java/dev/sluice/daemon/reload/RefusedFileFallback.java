@@ -3,6 +3,8 @@ package dev.sluice.daemon.reload;
 import dev.sluice.api.rollout.FileSet;
 import dev.sluice.api.rollout.FileText;
 import dev.sluice.config.LoadResult;
+import dev.sluice.daemon.history.AcceptedConfigStore;
+import dev.sluice.daemon.history.ConfigTree;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.FileError;
@@ -65,7 +67,8 @@ final class RefusedFileFallback {
   /** Reads the active configuration again, if the installed files are no longer the active ones. */
   static Optional<LoadResult> readAccepted(RunOptions options, Path main) {
     return new AcceptedConfigStore(options.runtimeDir())
-        .historyIfCurrent().stream().findFirst().flatMap(one -> load(options, main, one.files()));
+        .newest()
+        .flatMap(one -> load(options, main, one.files()));
   }
 
   /** Parses stored files as if they were installed. */

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -70,7 +71,8 @@ final class ReloadPreview {
     ConfigFile source = namespace.source();
     if (file == null || source == null) {
       String error = "the daemon was started without a file";
-      return new DiffAnswer("", target.generation(), List.of(), List.of(), error, List.of());
+      return new DiffAnswer(
+          "", target.generation(), List.of(), List.of(), error, List.of(), List.of(), null);
     }
     ConfigSnapshot running = target.running();
     String name = candidate == null ? file.toString() : candidate.name();
@@ -86,7 +88,34 @@ final class ReloadPreview {
         changes,
         target.describeOverrides(loaded),
         refusal == null ? null : refusal.sentence(),
-        refusal == null ? List.of() : refusal.sentenceAsAdvice().partsToSend());
+        refusal == null ? List.of() : refusal.sentenceAsAdvice().partsToSend(),
+        CandidateConfigFaultFinder.newErrors(running.loaded(), loaded),
+        basis(loaded, keyFiles, running));
+  }
+
+  /** Returns a digest of everything that decides what a change to these files does. */
+  private static String basis(LoadResult next, KeyFileSnapshot keyFiles, ConfigSnapshot running) {
+    return ReloadAnswer.basisOf(
+        running.generation(),
+        new TreeMap<>(running.loaded().text().checksums()),
+        new TreeMap<>(next.text().checksums()),
+        new TreeMap<>(keyFiles.digests()),
+        CandidateConfigFaultFinder.newErrors(running.loaded(), next));
+  }
+
+  /** Returns whether a preview with this basis still shows what a change to these files does. */
+  boolean holds(String basis, LoadResult next) {
+    return basis.equals(basis(next, KeyFileSnapshot.of(next.configuration()), target.running()));
+  }
+
+  /** Returns the result for a file that must not run. */
+  static ReloadResult refused(
+      String name, LoadResult next, ConfigSnapshot running, Diagnosis reason) {
+    return new ReloadResult.Refused(
+        name,
+        running.generation(),
+        reason,
+        CandidateConfigFaultFinder.newErrors(running.loaded(), next));
   }
 
   /**
@@ -109,11 +138,24 @@ final class ReloadPreview {
         validateWithPeers(next, keyFiles, running, force, daemonConflict, candidate);
     return refusal == null
         ? successfulDryRun(name, next, keyFiles, running)
-        : new ReloadResult.Refused(name, running.generation(), refusal).toResponse();
+        : refused(name, next, running, refusal).toResponse();
+  }
+
+  /** Returns the response that the end of this trial would get. */
+  ReloadAnswer dryRunRollback(@Nullable ConfigTrial trial) {
+    if (trial == null) {
+      return new ReloadResult.NoTrial(target.generation()).toResponse();
+    }
+    LoadResult before = trial.before().loaded();
+    return successfulDryRun(
+        String.valueOf(options.configFile()),
+        before,
+        KeyFileSnapshot.of(before.configuration()),
+        target.running());
   }
 
   /** Returns the response to a dry run that would succeed. */
-  ReloadAnswer successfulDryRun(
+  private ReloadAnswer successfulDryRun(
       String name, LoadResult next, KeyFileSnapshot keyFiles, ConfigSnapshot running) {
     List<String> changes =
         ConfigurationChanges.between(running.loaded().configuration(), next.configuration());
@@ -127,7 +169,10 @@ final class ReloadPreview {
         changes,
         null,
         target.describeOverrides(next),
-        List.of());
+        List.of(),
+        CandidateConfigFaultFinder.newErrors(running.loaded(), next),
+        basis(next, keyFiles, running),
+        null);
   }
 
   /** Parses a candidate as if it were installed at {@code file}, or else that file itself. */
@@ -207,12 +252,13 @@ final class ReloadPreview {
     Configuration after = next.configuration();
     String verb = candidate != null ? "apply" : "reload";
     List<Supplier<@Nullable Diagnosis>> rules = new ArrayList<>();
-    rules.add(() -> diagnosis(BrokenConfigReloadGuard.checkStructure(next)));
+    LoadResult doubtful = withoutAcceptedErrors(next, running, force, candidate);
+    rules.add(() -> diagnosis(BrokenConfigReloadGuard.checkStructure(doubtful)));
     rules.add(() -> diagnosis(daemonConflict));
     rules.add(() -> diagnosis(namespace.refusal(after)));
     rules.add(() -> keyFiles.refusal(options.vrrp()));
     if (!force) {
-      rules.add(() -> findLosses(options, running, next, keyFiles, verb));
+      rules.add(() -> findLosses(options, running, doubtful, keyFiles, verb));
       rules.add(() -> findLostServiceAddresses(next, verb));
     }
     if (!force && options.vrrp()) {
@@ -229,11 +275,36 @@ final class ReloadPreview {
           address -> host.hostAddresses().stream().anyMatch(own -> own.address().equals(address));
       rules.add(() -> PeerCompatibilityRule.checkForeignFile(before, after, isLocal, verb));
     }
+    // A rollout refuses such errors itself, and knows those that a new director inherits.
+    if (!force
+        && (candidate == null
+            || !(candidate.rollsOut() || Candidate.isRollback(candidate.name())))) {
+      rules.add(() -> BrokenConfigReloadGuard.checkNewMistakes(running.loaded(), next, verb));
+    }
     // A reload only warns, because the file is installed already, and a start would run it.
     if (!force && candidate != null) {
       rules.add(() -> FirewallBypassRule.refusal(running.loaded(), next, target));
     }
     return rules.stream().map(Supplier::get).filter(Objects::nonNull).findFirst().orElse(null);
+  }
+
+  /**
+   * Removes the errors with which these files have been accepted: from the candidate of a rollback,
+   * and from the forced reload that confirms a trial.
+   */
+  private LoadResult withoutAcceptedErrors(
+      LoadResult next, ConfigSnapshot running, boolean force, @Nullable Candidate candidate) {
+    Path file = Objects.requireNonNull(options.configFile());
+    Map<String, String> checksums = AcceptedConfigRecorder.checksums(next, file);
+    if (candidate != null && Candidate.isRollback(candidate.name())) {
+      return BrokenConfigReloadGuard.identities(next).isEmpty()
+          ? next
+          : BrokenConfigReloadGuard.without(recorder.errorsOf(checksums), next);
+    }
+    return force && checksums.equals(AcceptedConfigRecorder.checksums(running.loaded(), file))
+        ? BrokenConfigReloadGuard.without(
+            BrokenConfigReloadGuard.identities(running.loaded())::contains, next)
+        : next;
   }
 
   private static @Nullable Diagnosis diagnosis(@Nullable String reason) {
@@ -270,7 +341,10 @@ final class ReloadPreview {
       RunOptions options, ConfigSnapshot running, LoadResult next, KeyFileSnapshot keyFiles) {
     String broken = BrokenConfigReloadGuard.checkStructure(next);
     Diagnosis fatal = broken != null ? Diagnosis.of(broken) : keyFiles.refusal(options.vrrp());
-    return fatal != null ? fatal : findLosses(options, running, next, keyFiles, "reload");
+    Diagnosis loss = fatal != null ? fatal : findLosses(options, running, next, keyFiles, "reload");
+    return loss != null
+        ? loss
+        : BrokenConfigReloadGuard.checkNewMistakes(running.loaded(), next, "reload");
   }
 
   /** Returns an error that would remove something that works, or null if there is none. */

@@ -1,5 +1,6 @@
 package dev.sluice.daemon.reload;
 
+import dev.sluice.api.Failure;
 import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.config.ReloadOutcome;
 import dev.sluice.linux.Advice;
@@ -21,6 +22,7 @@ public sealed interface ReloadResult {
    * @param changes one phrase for each difference from the previous configuration; empty if nothing
    *     changed
    * @param faults one sentence for each part of the file that does not run or is overridden
+   * @param newErrors one sentence for each error that the previous configuration does not have
    */
   record Applied(
       String file,
@@ -28,7 +30,8 @@ public sealed interface ReloadResult {
       int warningsAndErrors,
       int errors,
       List<String> changes,
-      List<String> faults)
+      List<String> faults,
+      List<String> newErrors)
       implements ReloadResult {
     public Applied {
       changes = List.copyOf(changes);
@@ -42,7 +45,16 @@ public sealed interface ReloadResult {
    * @param generation the generation of the configuration that stays active
    * @param reason the cause, with the location in the file and the fix
    */
-  record Refused(String file, long generation, Diagnosis reason) implements ReloadResult {}
+  record Refused(String file, long generation, Diagnosis reason, List<String> newErrors)
+      implements ReloadResult {
+    /** Creates a refusal that has nothing to do with the file's errors. */
+    public Refused(String file, long generation, Diagnosis reason) {
+      this(file, generation, reason, List.of());
+    }
+  }
+
+  /** The reload has confirmed a preview that no longer holds, and nothing has changed. */
+  record Outdated(long generation) implements ReloadResult {}
 
   /**
    * The file is valid, but applying it failed midway, for example because the kernel rejected a
@@ -71,7 +83,16 @@ public sealed interface ReloadResult {
               r.changes,
               null,
               r.faults,
-              List.of());
+              List.of(),
+              r.newErrors,
+              null,
+              null);
+      case Outdated r ->
+          failure(
+              ReloadOutcome.REFUSED,
+              "",
+              r.generation,
+              Advice.plain(Failure.outdatedPreview().error()));
       case NoTrial r ->
           failure(
               ReloadOutcome.NO_TRIAL,
@@ -85,7 +106,8 @@ public sealed interface ReloadResult {
               r.generation,
               Advice.plain("the daemon was started without a file"));
       case Refused r ->
-          failure(ReloadOutcome.REFUSED, r.file, r.generation, r.reason.sentenceAsAdvice());
+          failure(ReloadOutcome.REFUSED, r.file, r.generation, r.reason.sentenceAsAdvice())
+              .describing(List.of(), r.newErrors, null);
       case PartlyApplied r ->
           failure(ReloadOutcome.HALFWAY, r.file, r.generation, Advice.plain(r.reason));
     };
@@ -94,6 +116,17 @@ public sealed interface ReloadResult {
   private static ReloadAnswer failure(
       ReloadOutcome outcome, String file, long generation, Advice reason) {
     return new ReloadAnswer(
-        outcome, file, generation, 0, 0, List.of(), reason.text(), List.of(), reason.partsToSend());
+        outcome,
+        file,
+        generation,
+        0,
+        0,
+        List.of(),
+        reason.text(),
+        List.of(),
+        reason.partsToSend(),
+        List.of(),
+        null,
+        null);
   }
 }

@@ -26,6 +26,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -208,8 +209,10 @@ public final class Reloader {
    *
    * @param force whether to accept a file even if it removes everything that is running
    * @param daemonConflict why another daemon on this host prevents the reload, or null
+   * @param basis that of the preview which this reload confirms, or null
    */
-  public ReloadResult reload(boolean force, @Nullable String daemonConflict) {
+  public ReloadResult reload(
+      boolean force, @Nullable String daemonConflict, @Nullable String basis) {
     Path file = options.configFile();
     ConfigFile source = namespace.source();
     if (file == null || source == null) {
@@ -220,11 +223,22 @@ public final class Reloader {
         runGuarded(
             file.toString(),
             () -> {
+              // A first reading keeps an outdated request from hiding the edit from the status.
+              if (basis != null && !preview.holds(basis, preview.read(source, null, file))) {
+                return new ReloadResult.Outdated(target.generation());
+              }
               LoadResult loaded = preview.complete(DaemonNamespace.load(options, source));
-              return validateAndActivate(file.toString(), loaded, force, daemonConflict, null);
+              return basis != null && !preview.holds(basis, loaded)
+                  ? new ReloadResult.Outdated(target.generation())
+                  : validateAndActivate(file.toString(), loaded, force, daemonConflict, null);
             });
     onReloaded(file, result);
     return result;
+  }
+
+  /** Returns the write of the last accepted files to the history, which may still be running. */
+  public CompletableFuture<?> historyWritten() {
+    return recorder.lastWrite();
   }
 
   private void onReloaded(Path file, ReloadResult result) {
@@ -250,7 +264,7 @@ public final class Reloader {
             Diagnosis.of(file + " could only be applied in part at " + now() + ": " + r.reason());
         trial = null;
       }
-      case ReloadResult.NoFile _, ReloadResult.NoTrial _ -> {}
+      case ReloadResult.NoFile _, ReloadResult.NoTrial _, ReloadResult.Outdated _ -> {}
     }
   }
 
@@ -317,8 +331,7 @@ public final class Reloader {
                     name, preview.read(source, candidate, file), force, daemonConflict, candidate));
     if (result instanceof ReloadResult.Applied applied) {
       trial = new ConfigTrial(candidate, before, now().plus(duration), applied.generation());
-      if (name.equals(Candidate.PREVIOUS)
-          || name.equals(options.runtimeDir().previousFile().toString())) {
+      if (Candidate.isRollback(name)) {
         target.onRolledBack();
       }
     } else if (result instanceof ReloadResult.PartlyApplied partial) {
@@ -405,14 +418,7 @@ public final class Reloader {
 
   /** Returns the response that {@link #rollback} would give, without changing anything. */
   public ReloadAnswer dryRunRollback() {
-    ConfigTrial currentTrial = trial;
-    return currentTrial == null
-        ? new ReloadResult.NoTrial(target.generation()).toResponse()
-        : preview.successfulDryRun(
-            String.valueOf(options.configFile()),
-            currentTrial.before().loaded(),
-            KeyFileSnapshot.of(currentTrial.before().loaded().configuration()),
-            target.running());
+    return preview.dryRunRollback(trial);
   }
 
   /**
@@ -433,7 +439,10 @@ public final class Reloader {
           journal.accept(new JournalEvent.ConfigurationRejected(name, r.reason().sentence()));
       case ReloadResult.PartlyApplied r ->
           journal.accept(new JournalEvent.ConfigurationHalfway(name, r.reason()));
-      case ReloadResult.Applied _, ReloadResult.NoFile _, ReloadResult.NoTrial _ -> {}
+      case ReloadResult.Applied _,
+          ReloadResult.NoFile _,
+          ReloadResult.NoTrial _,
+          ReloadResult.Outdated _ -> {}
     }
     return result;
   }
@@ -464,7 +473,8 @@ public final class Reloader {
             parsed.positions(),
             parsed.onIpvs(),
             parsed.text());
-    ConfigDiagnosticLogger.write(loaded, running.loaded, name);
+    String file = Candidate.isRollback(name) ? String.valueOf(options.configFile()) : name;
+    ConfigDiagnosticLogger.write(loaded, running.loaded, file);
     KeyFileSnapshot keyFiles = KeyFileSnapshot.of(loaded.configuration());
     Diagnosis refusal =
         preview.validateWithPeers(loaded, keyFiles, running, force, daemonConflict, candidate);
@@ -475,7 +485,7 @@ public final class Reloader {
     boolean monitorClients = candidate == null || !candidate.rollsOut();
     return refusal == null
         ? activate(name, loaded, keyFiles, "", candidate != null, monitorClients)
-        : new ReloadResult.Refused(name, running.generation, refusal);
+        : ReloadPreview.refused(name, loaded, running, refusal);
   }
 
   /**
@@ -525,7 +535,8 @@ public final class Reloader {
         ReloadPreview.countAtLeast(Diagnostic.Severity.WARNING, next),
         ReloadPreview.countAtLeast(Diagnostic.Severity.ERROR, next),
         changes,
-        notes);
+        notes,
+        CandidateConfigFaultFinder.newErrors(running.loaded, next));
   }
 
   /** Applies the previous configuration again, after a driver has failed to apply a new one. */

@@ -1,77 +1,62 @@
 package dev.sluice.daemon.reload;
 
+import dev.sluice.api.Answer;
+import dev.sluice.api.Failure;
 import dev.sluice.api.RuntimeDir;
+import dev.sluice.api.command.CommandException;
+import dev.sluice.api.command.DaemonConnection;
 import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.config.ReloadOutcome;
 import dev.sluice.api.request.DaemonApi;
 import dev.sluice.api.request.Request;
-import dev.sluice.api.rollout.Readers;
+import dev.sluice.daemon.history.LocalDirectorFiles;
+import dev.sluice.daemon.history.LocalRollback;
 import dev.sluice.linux.Diagnosis;
-import dev.sluice.linux.FileError;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Performs {@code sluice rollback} inside the daemon, for API clients that have no shell on this
- * host. If a configuration is on <em>trial</em>, which means that it runs provisionally until it is
- * confirmed, the rollback only ends the trial. Otherwise it installs the saved copy of the previous
- * configuration.
- *
- * <p>Runs on the client's thread, and performs the steps as ordinary requests to the daemon.
+ * Runs a {@link LocalRollback} inside the daemon, for API clients that have no shell on this host.
+ * Runs on the client's thread, and performs the steps as ordinary requests.
  *
  * @param daemon receives those requests
  * @param file the daemon's configuration file, or null if the daemon was started without one
  */
-public record RollbackHandler(DaemonApi daemon, RuntimeDir runtime, @Nullable Path file) {
-  private static final System.Logger LOG = System.getLogger(RollbackHandler.class.getName());
-
-  /** Ends a trial if there is one, and otherwise restores the previous configuration file. */
-  public ReloadAnswer run() {
-    ReloadAnswer rollbackResponse = send(new Request.Rollback());
-    if (rollbackResponse.result() != ReloadOutcome.NO_TRIAL || file == null) {
-      return rollbackResponse;
+public record RollbackHandler(
+    DaemonApi daemon, RuntimeDir runtime, @Nullable Path file, LongSupplier generation)
+    implements DaemonConnection {
+  /** Returns the response to a rollback, or to its dry run. */
+  public Answer run(Request.Restore request, boolean dryRun) {
+    if (file == null) {
+      return Answer.of(new ReloadResult.NoTrial(generation.getAsLong()).toResponse());
     }
-    var store = new AcceptedConfigStore(runtime);
-    Path savedCopy = store.rollbackSource(file);
-    String damage = store.checkIntegrity(savedCopy);
-    if (damage != null) {
-      return refused(rollbackResponse, damage);
-    }
-    byte[] text;
+    String basis = dryRun ? null : request.basis();
     try {
-      text = Files.readAllBytes(savedCopy);
-    } catch (IOException e) {
-      return refused(
-          rollbackResponse,
-          "no configuration is on trial, and no previous one can be read from "
-              + savedCopy
-              + ": nothing to roll back to");
-    }
-    Path written = runtime.directory();
-    try (var installation = new MainFileInstallation(runtime, savedCopy.toString(), text)) {
-      written = file;
-      store.rollbackWarning(file).ifPresent(w -> LOG.log(System.Logger.Level.WARNING, w));
-      return installation.install(file, Readers.EVERYBODY, false, this::send);
-    } catch (IOException e) {
-      return refused(
-          send(new Request.Rollback()),
-          "the daemon cannot write to %s: %s; the previous configuration stays active; remedy: 'sluice rollback' as root"
-              .formatted(written, FileError.reason(e)));
+      ReloadAnswer answer =
+          new LocalRollback(
+                  new LocalDirectorFiles(runtime, this),
+                  Objects.requireNonNullElse(request.by(), ""),
+                  false)
+              .run(null, preview -> !dryRun && (basis == null || basis.equals(preview.basis())));
+      return Answer.of(
+          !dryRun && answer.result() == ReloadOutcome.POSSIBLE
+              ? Failure.outdatedPreview()
+              : answer);
+    } catch (CommandException e) {
+      Diagnosis reason = Diagnosis.of(String.valueOf(e.getMessage()));
+      return Answer.of(
+          new ReloadResult.Refused(file.toString(), generation.getAsLong(), reason).toResponse());
     }
   }
 
-  private ReloadAnswer refused(ReloadAnswer lastResponse, String reason) {
-    return new ReloadResult.Refused(
-            String.valueOf(file), lastResponse.generation(), Diagnosis.of(reason))
-        .toResponse();
-  }
-
-  private ReloadAnswer send(Request request) {
-    if (daemon.handle(request, null).value() instanceof ReloadAnswer response) {
-      return response;
+  @Override
+  public <T> T request(Request request, Class<T> responseType) {
+    Object response = daemon.handle(request, null).value();
+    if (response instanceof Failure failure) {
+      throw CommandException.failed(failure.error());
     }
-    throw new IllegalStateException("no answer to " + request.verb());
+    return responseType.cast(response);
   }
 }

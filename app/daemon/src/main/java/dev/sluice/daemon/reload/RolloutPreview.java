@@ -139,6 +139,12 @@ public final class RolloutPreview {
     changes.addAll(keyFiles.changesSince(running.keys()));
     List<String> remarks = new ArrayList<>(target.describeOverrides(loaded));
     remarks.addAll(describeFaults(running.loaded(), loaded, candidate));
+    // An apply is refused with its new errors, but a rollback goes on.
+    if (Candidate.isRollback(candidate.name())) {
+      CandidateConfigFaultFinder.newErrors(running.loaded(), loaded).stream()
+          .filter(error -> !remarks.contains(error))
+          .forEach(remarks::add);
+    }
     List<String> peers = unicastPeers(next);
     var plans = new PlanDifference(plan(before), plan(next));
     ReplacedFiles replaced = ReplacedFiles.of(candidate, options.runtimeDir());

@@ -3,6 +3,7 @@ package dev.sluice.daemon.reload;
 import dev.sluice.api.rollout.StoredRevision;
 import dev.sluice.config.AccessListKeeper;
 import dev.sluice.config.LoadResult;
+import dev.sluice.daemon.history.AcceptedConfigStore;
 import dev.sluice.daemon.process.RunOptions;
 import dev.sluice.linux.DecodedText;
 import java.nio.file.Path;
@@ -26,7 +27,7 @@ final class StoredAccessLists {
     if (file.text().accessListGaps().isEmpty()) {
       return file;
     }
-    List<StoredRevision> history = new AcceptedConfigStore(options.runtimeDir()).fullHistory();
+    List<StoredRevision> history = new AcceptedConfigStore(options.runtimeDir()).history().toList();
     // Many files of keepalived have harmless errors and never had a list. They start without delay.
     if (history.stream()
         .flatMap(revision -> revision.files().files().stream())

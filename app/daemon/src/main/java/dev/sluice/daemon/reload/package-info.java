@@ -14,7 +14,7 @@
  *       refused file changes nothing.
  *   <li>An accepted file goes to the {@link Reloader.Target}, which applies it on the core thread.
  *       The command receives a {@link ReloadResult}.
- *   <li>Afterwards, the daemon's files become a revision in the {@link AcceptedConfigStore}, and
+ *   <li>Afterwards, the daemon's files become a revision ({@link AcceptedConfigRecorder}), and
  *       {@link ClientLossMonitor} warns if a service loses its clients.
  * </ol>
  *

@@ -6,11 +6,13 @@ import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.rollout.StoredRevision;
 import dev.sluice.config.ConfigFile;
 import dev.sluice.config.LoadResult;
+import dev.sluice.daemon.history.AcceptedConfigStore;
 import dev.sluice.daemon.process.RunOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -66,9 +68,9 @@ class AcceptedConfigStoreTest {
   @Test
   void aRevisionHasItsFilesAndItsParent() throws IOException {
     accept(SERVICE);
-    assertThat(store.history()).as("the same files again").hasSize(1);
+    assertThat(store.recent()).as("the same files again").hasSize(1);
     accept(SERVICE + "# two\n");
-    List<StoredRevision> history = store.history();
+    List<StoredRevision> history = store.recent();
     assertThat(history)
         .extracting(StoredRevision::source)
         .containsExactly("next.conf", "first.conf");
@@ -87,14 +89,33 @@ class AcceptedConfigStoreTest {
     assertThat(revisions.toFile().list()).hasSize(16);
     Path damaged = revisions.resolve("18.json");
     Files.writeString(damaged, Files.readString(damaged).replace("next", "text"));
-    assertThat(store.history()).extracting(StoredRevision::number).containsExactly(20L, 19L);
+    assertThat(store.recent()).extracting(StoredRevision::number).containsExactly(20L, 19L);
   }
 
   @Test
-  void theHistoryIsNotCurrentAfterAReleasedVersionHasAcceptedAFile() throws IOException {
-    assertThat(store.historyIfCurrent()).hasSize(1);
-    store.mainFiles().add("other".getBytes(StandardCharsets.UTF_8), "it is lost");
-    assertThat(store.historyIfCurrent()).isEmpty();
+  void whatAReleaseWithoutRevisionsHasAcceptedIsImported() throws IOException {
+    store.mainFiles().add("# second".getBytes(StandardCharsets.UTF_8), "it is lost");
+    store.mainFiles().add("# third".getBytes(StandardCharsets.UTF_8), "it is lost");
+    Files.setLastModifiedTime(store.folder().resolve("1.json"), FileTime.fromMillis(1));
+    accept(SERVICE + "# fourth\n");
+    accept(SERVICE + "# fourth\n");
+    assertThat(store.recent())
+        .extracting(revision ->
+            new String(revision.files().files().getFirst().bytes(), StandardCharsets.UTF_8))
+        .containsExactly(Files.readString(main), "# third", "# second", Files.readString(main));
+    assertThat(store.recent())
+        .extracting(StoredRevision::lacksIncludes)
+        .containsExactly(false, true, true, false);
+  }
+
+  @Test
+  void linkedFilesAreStoredToo() throws IOException {
+    Path real = Files.move(include, folder.resolve("real"));
+    Files.createSymbolicLink(include, real);
+    accept(SERVICE + "# linked\n");
+    assertThat(store.newest().orElseThrow().files().find("web.conf").orElseThrow().bytes())
+        .asString()
+        .contains("linked");
   }
 
   @Test

@@ -64,7 +64,7 @@ class FaultyAccessListTest implements Reloader.Target {
   /** Returns the reason for the refusal, or else the lists that are active afterward. */
   private String reload(String lines, boolean force) throws IOException {
     write(lines);
-    return reloader.reload(force, null) instanceof ReloadResult.Refused refused
+    return reloader.reload(force, null, null) instanceof ReloadResult.Refused refused
         ? "refused: " + refused.reason().sentence()
         : lists();
   }

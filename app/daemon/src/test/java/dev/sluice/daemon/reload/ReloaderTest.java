@@ -178,20 +178,20 @@ class ReloaderTest {
   void aFileThatTakesTheAddressOfAKubernetesServiceNeedsForce() throws IOException {
     engine.lostAddresses = List.of("default/web would lose its address");
     Files.writeString(file, service(2));
-    assertThat(reloader.reload(false, null).toResponse().toString())
+    assertThat(reloader.reload(false, null, null).toResponse().toString())
         .contains("default/web would lose its address", "--force");
     assertThat(engine.weight()).isEqualTo(1);
-    assertThat(reloader.reload(true, null)).isInstanceOf(ReloadResult.Applied.class);
+    assertThat(reloader.reload(true, null, null)).isInstanceOf(ReloadResult.Applied.class);
   }
 
   @Test
   void aScriptThatAppearsAfterARefusedReloadIsEnabled() throws IOException {
     Path script = folder.resolve("up.sh");
     Files.writeString(file, service(2).replace("weight 2", "weight 2\n notify_up " + script));
-    reloader.reload(true, null);
+    reloader.reload(true, null, null);
     assertThat(engine.running.loaded().scriptsNotRun()).isNotEmpty();
     Files.writeString(file, service(3) + "{");
-    assertThat(reloader.reload(false, null)).isInstanceOf(ReloadResult.Refused.class);
+    assertThat(reloader.reload(false, null, null)).isInstanceOf(ReloadResult.Refused.class);
 
     assertThat(Files.writeString(script, "#!/bin/sh\n").toFile().setExecutable(true)).isTrue();
     assertThat(reloader.enableAppearedScripts()).isInstanceOf(ReloadResult.Applied.class);
@@ -204,7 +204,7 @@ class ReloaderTest {
   void aScriptThatAppearsIsEnabledWithoutApplyingAnEdit() throws IOException {
     Path script = folder.resolve("up.sh");
     Files.writeString(file, service(2).replace("weight 2", "weight 2\n notify_up " + script));
-    reloader.reload(true, null);
+    reloader.reload(true, null, null);
     Files.writeString(file, service(30));
     assertThat(Files.writeString(script, "#!/bin/sh\n").toFile().setExecutable(true)).isTrue();
 
@@ -215,31 +215,16 @@ class ReloaderTest {
 
   @Test
   void aFileThatIsEditedDuringItsReloadIsNotStoredAsActive() throws IOException {
-    reloader.reload(false, null);
+    reloader.reload(false, null, null);
     Files.writeString(file, service(2));
     reloader.onStarted(file, engine.running.loaded());
     assertThat(RuntimeDir.of(folder.toString(), Map.of()).runningFile()).hasContent(service(1));
   }
 
   @Test
-  void aRollbackOfTheMainFileSaysWhatElseItWouldLoseOrKeep() throws IOException {
-    var store = new AcceptedConfigStore(RuntimeDir.of(folder.toString(), Map.of()));
-    Path included = Files.writeString(folder.resolve("web.conf"), service(2));
-    Files.writeString(file, "include web.conf\n");
-    reloader.reload(false, null);
-    Files.writeString(file, "include web.conf\n# a comment\n");
-    assertThat(store.rollbackWarning(file).orElseThrow()).contains("edits that are not active");
-    reloader.reload(false, null);
-    assertThat(store.rollbackWarning(file)).isEmpty();
-    Files.writeString(included, service(3));
-    reloader.reload(false, null);
-    assertThat(store.rollbackWarning(file).orElseThrow()).contains("may be an earlier one");
-  }
-
-  @Test
   void aDriversExceptionFailsTheReloadAndRestoresWhatRanBefore() throws IOException {
     Path _ = Files.writeString(file, service(14));
-    assertThat(reloader.reload(false, null))
+    assertThat(reloader.reload(false, null, null))
         .isInstanceOfSatisfying(
             ReloadResult.Refused.class,
             refused -> assertThat(refused.reason().sentence()).isEqualTo("the driver has thrown"));
@@ -283,11 +268,11 @@ class ReloaderTest {
     Path _ = Files.writeString(file, service(2) + signed(key));
     assertThat(reloader.dryRun(null, true, null).reason())
         .contains("vrrp_instance web", "key 2", "there is no file " + key);
-    assertThat(reloader.reload(true, null)).isInstanceOf(ReloadResult.Refused.class);
+    assertThat(reloader.reload(true, null, null)).isInstanceOf(ReloadResult.Refused.class);
     assertThat(engine.weight()).isEqualTo(1);
 
     Path _ = Files.writeString(key, "k".repeat(32));
-    assertThat(reloader.reload(true, null)).isInstanceOf(ReloadResult.Applied.class);
+    assertThat(reloader.reload(true, null, null)).isInstanceOf(ReloadResult.Applied.class);
   }
 
   @Test
@@ -295,19 +280,19 @@ class ReloaderTest {
     Path key = Files.writeString(folder.resolve("sync.key"), "a key");
     String sync = "connection_sync {\n key %s\n peer 192.0.2.2\n}\n";
     Path _ = Files.writeString(file, service(1) + sync.formatted(key));
-    assertThat(reloader.reload(true, null)).isInstanceOf(ReloadResult.Applied.class);
+    assertThat(reloader.reload(true, null, null)).isInstanceOf(ReloadResult.Applied.class);
 
     Path _ = Files.writeString(file, service(2) + sync.formatted(key + "x"));
     assertThat(reloader.dryRun(null, false, null).reason()).contains(key + "x cannot be read");
-    assertThat(reloader.reload(false, null)).isInstanceOf(ReloadResult.Refused.class);
-    assertThat(reloader.reload(true, null)).isInstanceOf(ReloadResult.Applied.class);
+    assertThat(reloader.reload(false, null, null)).isInstanceOf(ReloadResult.Refused.class);
+    assertThat(reloader.reload(true, null, null)).isInstanceOf(ReloadResult.Applied.class);
   }
 
   @Test
   void aRollbackKeepsTheVrrpKeysWhoseFileHasGone() throws IOException {
     Path key = Files.writeString(folder.resolve("spare.key"), "k".repeat(32));
     Path _ = Files.writeString(file, service(2) + signed(key));
-    assertThat(reloader.reload(true, null)).isInstanceOf(ReloadResult.Applied.class);
+    assertThat(reloader.reload(true, null, null)).isInstanceOf(ReloadResult.Applied.class);
     KeyFileSnapshot before = engine.running.keys();
     assertThat(reloader.startTrial(candidate(service(3)), MINUTE, true, null))
         .isInstanceOf(ReloadResult.Applied.class);
@@ -337,7 +322,7 @@ class ReloaderTest {
   void aReloadKeepsTheFileAndEndsTheTrial() throws IOException {
     ReloadResult _ = apply(2);
     Path _ = Files.writeString(file, service(2));
-    assertThat(reloader.reload(false, null)).isInstanceOf(ReloadResult.Applied.class);
+    assertThat(reloader.reload(false, null, null)).isInstanceOf(ReloadResult.Applied.class);
     assertThat(engine.forgets).isTrue();
     assertThat(reloader.rollback(2L, "time is up")).isEqualTo(new ReloadResult.NoTrial(3));
     assertThat(engine.weight()).isEqualTo(2);
@@ -347,14 +332,14 @@ class ReloaderTest {
   void aRefusedReloadLeavesTheTrialAsItIs() throws IOException {
     ReloadResult _ = apply(2);
     Path _ = Files.writeString(file, "virtual_server 10.0.0.1 80 {\n");
-    assertThat(reloader.reload(false, null)).isInstanceOf(ReloadResult.Refused.class);
+    assertThat(reloader.reload(false, null, null)).isInstanceOf(ReloadResult.Refused.class);
     assertThat(reloader.problems().getFirst().summary()).contains("on trial");
     ReloadResult _ = reloader.rollback(2L, "time is up");
     assertThat(engine.weight()).isEqualTo(1);
     var refused = ProblemLifecycle.raised(ProblemCode.CONFIG_REFUSED, reloader::problems);
     assertThat(refused.problem().summary()).contains("was refused at");
     Path _ = Files.writeString(file, service(1));
-    ReloadResult _ = reloader.reload(false, null);
+    ReloadResult _ = reloader.reload(false, null, null);
     refused.assertEnded();
   }
 
@@ -371,7 +356,7 @@ class ReloaderTest {
 
   @Test
   void onlyARollbackIsReportedAsOne() {
-    ReloadResult _ = reloader.reload(false, null);
+    ReloadResult _ = reloader.reload(false, null, null);
     assertThat(engine.rollbacks).isZero();
 
     var previous = new Candidate(candidate(service(2)).content(), Candidate.PREVIOUS);
@@ -391,7 +376,7 @@ class ReloaderTest {
   @Test
   void aReloadThatTheHostRefusesRestoresThePreviousConfiguration() throws IOException {
     Path _ = Files.writeString(file, service(13));
-    assertThat(reloader.reload(false, null))
+    assertThat(reloader.reload(false, null, null))
         .isEqualTo(new ReloadResult.Refused(file.toString(), 3, Diagnosis.of("no room for it")));
     assertThat(engine.weight()).isEqualTo(1);
   }
@@ -409,7 +394,7 @@ class ReloaderTest {
     ReloadResult _ = apply(2);
     engine.refusesAll = true;
     Path _ = Files.writeString(file, service(13));
-    assertThat(reloader.reload(false, null)).isInstanceOf(ReloadResult.PartlyApplied.class);
+    assertThat(reloader.reload(false, null, null)).isInstanceOf(ReloadResult.PartlyApplied.class);
     assertThat(reloader.problems().getFirst().summary())
         .startsWith(file + " could only be applied in part");
     assertThat(reloader.rollback(2L, "time is up")).isInstanceOf(ReloadResult.NoTrial.class);
@@ -418,7 +403,7 @@ class ReloaderTest {
   @Test
   void aDefectBeforeAnythingHappenedChangesNothing() {
     engine.breaks = true;
-    assertThat(reloader.reload(false, null)).isInstanceOf(ReloadResult.Refused.class);
+    assertThat(reloader.reload(false, null, null)).isInstanceOf(ReloadResult.Refused.class);
   }
 
   @Test
@@ -431,7 +416,7 @@ class ReloaderTest {
             engine,
             journal::add,
             Runnable::run);
-    assertThat(reloader.reload(false, null)).isEqualTo(new ReloadResult.NoFile(1));
+    assertThat(reloader.reload(false, null, null)).isEqualTo(new ReloadResult.NoFile(1));
     assertThat(apply(2)).isEqualTo(new ReloadResult.NoFile(1));
     assertThat(reloader.rollback(null, "")).isEqualTo(new ReloadResult.NoTrial(1));
     assertThat(reloader.diff(null).refused()).contains("without a file");
@@ -447,20 +432,20 @@ class ReloaderTest {
 
     // Edited in place, as most files are.
     Path _ = Files.writeString(file, service(2));
-    ReloadResult _ = reloader.reload(false, null);
-    ReloadResult _ = reloader.reload(false, null);
+    ReloadResult _ = reloader.reload(false, null, null);
+    ReloadResult _ = reloader.reload(false, null, null);
     assertThat(running).hasContent(service(2));
     assertThat(previous).hasContent(service(1));
 
     ReloadResult _ = apply(3);
     Path _ = Files.writeString(file, "virtual_server 10.0.0.1 80 {\n");
-    ReloadResult _ = reloader.reload(false, null);
+    ReloadResult _ = reloader.reload(false, null, null);
     assertThat(running).as("neither on trial nor refused").hasContent(service(2));
 
     // Rather none than an older one.
     Files.delete(running);
     Path _ = Files.writeString(file, service(4));
-    ReloadResult _ = reloader.reload(false, null);
+    ReloadResult _ = reloader.reload(false, null, null);
     assertThat(running).hasContent(service(4));
     assertThat(previous).doesNotExist();
   }

@@ -9,6 +9,7 @@ import dev.sluice.api.token.TokenStore;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigFile;
 import dev.sluice.daemon.DamagedFiles;
+import dev.sluice.daemon.history.AcceptedConfigStore;
 import dev.sluice.linux.state.DamagedStateFiles;
 import dev.sluice.linux.state.StateFile;
 import dev.sluice.linux.state.StateFileChecksum;
@@ -103,8 +104,6 @@ class StoredStateTest {
       for (int length = 0; length < whole.length(); length++) {
         Path _ = Files.writeString(file, whole.substring(0, length));
         assertThat(texts.damaged()).containsExactly(file);
-        assertThat(new AcceptedConfigStore(runtime).checkIntegrity(file))
-            .contains("cut off or damaged");
       }
       Path _ = Files.writeString(file, whole);
     }

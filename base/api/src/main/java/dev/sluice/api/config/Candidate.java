@@ -22,12 +22,19 @@ public record Candidate(String content, String name) {
    */
   public static final String PREVIOUS = "the previous configuration";
 
+  private static final String STORED = "configuration ";
+
+  /** Returns the name of the candidate of a rollback to this stored revision. */
+  public static String nameOfRevision(long number) {
+    return STORED + number;
+  }
+
   /**
-   * Returns whether a candidate with this name is that of {@code rollback} or {@code rollback
-   * --all}.
+   * Returns whether a candidate with this name, or a revision with this source, is that of a
+   * rollback. In revisions that 0.4.0 has stored, a local rollback names the file that it has read.
    */
   public static boolean isRollback(String name) {
-    return name.equals(PREVIOUS) || name.endsWith("/previous.conf");
+    return name.equals(PREVIOUS) || name.startsWith(STORED) || name.endsWith("/previous.conf");
   }
 
   /**

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  *     the file
  * @param refusedParts the refusal split into words and commands in turn, if it advises commands
  *     that change the configuration; otherwise empty. Null from 0.4.0
+ * @param newErrors the errors that the active configuration does not have, one sentence each
+ * @param basis identifies what was compared; a reload that repeats it is carried out only if
+ *     nothing has changed since. Null if there is no file
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record DiffAnswer(
@@ -24,4 +27,11 @@ public record DiffAnswer(
     List<String> changes,
     List<String> overridden,
     @Nullable String refused,
-    @Nullable List<String> refusedParts) {}
+    @Nullable List<String> refusedParts,
+    List<String> newErrors,
+    @Nullable String basis) {
+  public DiffAnswer {
+    // 0.4.0 does not send this field.
+    newErrors = newErrors == null ? List.of() : newErrors;
+  }
+}

@@ -4,7 +4,9 @@ import dev.sluice.api.ChangeAnswer;
 import dev.sluice.linux.Advice;
 import dev.sluice.linux.Wording;
 import io.avaje.jsonb.Json;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +25,10 @@ import org.jspecify.annotations.Nullable;
  * @param fileFaults the parts of the file that the daemon does not run, one sentence each
  * @param reasonParts the reason split into words and commands in turn, if it advises commands that
  *     change the configuration; otherwise empty. Null from 0.4.0
+ * @param newErrors the errors that the previous configuration does not have, one sentence each
+ * @param basis identifies what a successful dry run has previewed; a request that repeats it is
+ *     carried out only if nothing has changed since. Otherwise null
+ * @param active which configuration is active after a rollback, and what is kept; otherwise null
  */
 @Json(naming = Json.Naming.LowerUnderscore)
 public record ReloadAnswer(
@@ -34,8 +40,15 @@ public record ReloadAnswer(
     List<String> changes,
     @Nullable String reason,
     List<String> fileFaults,
-    @Nullable List<String> reasonParts)
+    @Nullable List<String> reasonParts,
+    List<String> newErrors,
+    @Nullable String basis,
+    @Nullable String active)
     implements ChangeAnswer {
+  public ReloadAnswer {
+    // 0.4.0 does not send this field.
+    newErrors = newErrors == null ? List.of() : newErrors;
+  }
 
   private static final int CHANGES_SHOWN = 5;
 
@@ -52,10 +65,28 @@ public record ReloadAnswer(
     return isApplied() || result == ReloadOutcome.POSSIBLE ? null : String.valueOf(reason);
   }
 
-  /** Returns a copy with another list of changes. */
-  public ReloadAnswer with(List<String> other) {
+  /** Returns a copy that describes the whole of a change which has taken several requests. */
+  public ReloadAnswer describing(
+      List<String> changes, List<String> newErrors, @Nullable String active) {
     return new ReloadAnswer(
-        result, configFile, generation, complaints, errors, other, reason, fileFaults, reasonParts);
+        result,
+        configFile,
+        generation,
+        complaints,
+        errors,
+        changes,
+        reason,
+        fileFaults,
+        reasonParts,
+        newErrors,
+        basis == null ? null : basisOf(basis, changes, String.valueOf(active)),
+        active);
+  }
+
+  /** Returns the {@link #basis} of a preview that depends on these facts. */
+  public static String basisOf(Object... facts) {
+    return UUID.nameUUIDFromBytes(List.of(facts).toString().getBytes(StandardCharsets.UTF_8))
+        .toString();
   }
 
   /** Returns whether the file was applied and is the active configuration. */

@@ -334,16 +334,14 @@ public enum Operation {
       ReloadAnswer.class,
       Right.CHANGE,
       HttpRoute.at("/api/v1/reload", "reload", "Reload the configuration")
-          .with(flag("force", "reload even if everything that is running would be removed"))),
+          .with(flag("force", "reload even if that removes everything"), Parameter.BASIS)),
   RESTORE(
       "restore",
       Request.Restore.class,
       ReloadAnswer.class,
       Right.CHANGE,
-      HttpRoute.at(
-          "/api/v1/rollback",
-          "rollback",
-          "End a trial; without one, restore the previous configuration file")),
+      HttpRoute.at("/api/v1/rollback", "rollback", "End a trial, or restore the previous files")
+          .with(Parameter.BASIS)),
   APPLY("apply", Request.Apply.class, ReloadAnswer.class, Right.CHANGE),
   ROLLBACK("rollback", Request.Rollback.class, ReloadAnswer.class, Right.CHANGE),
   STOP("stop", Request.Stop.class, StopAnswer.class, Right.CHANGE),

@@ -20,6 +20,12 @@ public record Parameter(
     long min,
     long max,
     List<String> choices) {
+  /** Binds a change to its preview. */
+  static final Parameter BASIS =
+      text(
+          "basis",
+          "the field of this name in a preview; if anything has changed since, the answer is 412");
+
   /** The type of a parameter, named as in OpenAPI. */
   public enum Type {
     STRING,

@@ -344,18 +344,32 @@ public sealed interface Request {
    * Reloads the configuration file.
    *
    * @param force reload even if that removes everything that is running
+   * @param by the author, if that has no shell on the director
+   * @param basis that of the preview which this request confirms, or null
    */
-  record Reload(boolean force) implements Order, Guardable {
+  record Reload(boolean force, @Nullable String by, @Nullable String basis)
+      implements Order, Guardable {
+    /** Creates a request without an author and a preview. */
+    public Reload(boolean force) {
+      this(force, null, null);
+    }
+
     static Reload read(RequestFields in) {
-      return new Reload(in.flag("force"));
+      return new Reload(in.flag("force"), ChangeRequestParser.author(in), in.optionalName("basis"));
     }
   }
 
   /**
-   * Ends a trial (see {@link Apply}). If no trial is running, restores the file that was active
-   * before the current one. The CLI command {@code rollback} writes the file itself.
+   * Ends a trial (see {@link Apply}). If no trial is running, restores the files that were active
+   * before the current ones. The CLI command {@code rollback} writes the files itself.
+   *
+   * @param basis that of the preview which this request confirms, or null
    */
-  record Restore() implements Order, Guardable {}
+  record Restore(@Nullable String by, @Nullable String basis) implements Order, Guardable {
+    static Restore read(RequestFields in) {
+      return new Restore(ChangeRequestParser.author(in), in.optionalName("basis"));
+    }
+  }
 
   /**
    * Applies a configuration on trial: the daemon returns to the previous configuration when the

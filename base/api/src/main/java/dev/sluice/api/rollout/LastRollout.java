@@ -35,6 +35,11 @@ public record LastRollout(
     return before != null && before.checksums().equals(after.checksums());
   }
 
+  /** Returns whether the rollout installs all files of this revision. */
+  public boolean installs(StoredRevision revision) {
+    return after.checksums().entrySet().containsAll(revision.files().checksums().entrySet());
+  }
+
   /**
    * The checksums of a copied file. Its previous contents stay beside it as {@code .NAME.previous},
    * so that no private key gets into this record.

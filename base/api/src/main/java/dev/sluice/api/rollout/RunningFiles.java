@@ -45,6 +45,11 @@ public record RunningFiles(
     return all;
   }
 
+  /** Returns whether the file with this name is the key of connection sync. */
+  public boolean isKey(String name) {
+    return path(name).equals(keyFile);
+  }
+
   /** Returns the path of the file with this name on the director's host. */
   public String path(String name) {
     return name.equals(FileText.MAIN)

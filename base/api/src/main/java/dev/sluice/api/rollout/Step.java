@@ -69,9 +69,20 @@ public sealed interface Step {
   /**
    * Sends the new files for checking. Messages refer to them as {@code name}. The response is
    * {@link Offered}.
+   *
+   * @param author the operator, for the history; null from 0.4.0
    */
   @Json
-  record Offer(FileSet files, String name, boolean force) implements Step {}
+  record Offer(FileSet files, String name, boolean force, @Nullable String author)
+      implements Step {}
+
+  /** Reads a stored revision. The response is a {@link StoredRevision.Target}. */
+  @Json
+  record ReadRevision(long number) implements Step {}
+
+  /** Adds the undoing of these copies to the {@link Offer}. Answered by {@link Restored}. */
+  @Json
+  record UndoCopies(List<StoredRevision.Copy> copies) implements Step {}
 
   /** Reads one of {@link Inspection#references}. The response is a {@link SuppliedFile}. */
   @Json

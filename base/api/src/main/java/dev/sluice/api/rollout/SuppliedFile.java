@@ -1,6 +1,7 @@
 package dev.sluice.api.rollout;
 
 import io.avaje.jsonb.Json;
+import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,4 +14,9 @@ import org.jspecify.annotations.Nullable;
  */
 @Json
 public record SuppliedFile(
-    FileText text, String permissions, @Nullable String owner, @Nullable String group) {}
+    FileText text, String permissions, @Nullable String owner, @Nullable String group) {
+  /** Returns whether the file has a private key in PEM, perhaps beside a certificate. */
+  public boolean holdsPrivateKey() {
+    return new String(text.bytes(), StandardCharsets.ISO_8859_1).contains("PRIVATE KEY-----");
+  }
+}

@@ -66,7 +66,7 @@ class RequestLineTest {
         new Request.Blocks(),
         new Request.Site("west", new DirectorOrder(true, false, true, true)),
         new Request.Guarded(new Request.Reload(true), true, null),
-        new Request.Guarded(new Request.Restore(), false, 3L),
+        new Request.Guarded(new Request.Restore("token ci", "0a1b"), false, 3L),
         new Request.Status(),
         new Request.Metrics(),
         new Request.ExporterMetrics(),
@@ -106,7 +106,7 @@ class RequestLineTest {
         new Request.ProbeVips(List.of(new VipProbe("192.0.2.21", "192.0.2.10", 80, null))),
         new Request.Apply(new Candidate("candidate-1", "/root/new.conf"), 60, true),
         new Request.Rollback(),
-        new Request.Restore(),
+        new Request.Restore("token ci", "0a1b"),
         new Request.Stop());
   }
 

@@ -70,9 +70,18 @@ final class PostRequestParser {
       case SWITCHOVER -> new Request.Switchover(ChangeRequestParser.switchover(in).withAuthor(by));
       case DIRECTOR -> new Request.Director(drain(in, by));
       case SITE -> new Request.Site(in.name("name"), drain(in, by));
-      case RELOAD -> new Request.Reload(in.flag("force") || url.flag("force"));
+      case RELOAD -> new Request.Reload(in.flag("force") || url.flag("force"), by, basis(url, in));
+      case RESTORE -> new Request.Restore(by, basis(url, in));
       default -> (Request.Guardable) url.operation().read(in.with("by", by));
     };
+  }
+
+  private static @Nullable String basis(RouteMatch url, RequestFields in) {
+    String inQuery = url.query().text("basis");
+    if (inQuery != null && in.has("basis")) {
+      throw in.error("'basis' is both in the query and in the body");
+    }
+    return inQuery != null ? inQuery : in.optionalName("basis");
   }
 
   private static DirectorOrder drain(RequestFields in, String by) {

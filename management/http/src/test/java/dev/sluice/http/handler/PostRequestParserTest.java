@@ -45,7 +45,8 @@ class PostRequestParserTest {
     "force=oFF, false"
   })
   void aSwitchIsOnUnlessItSaysOtherwise(String query, boolean on) {
-    assertThat(request(Operation.RELOAD, query, "")).isEqualTo(new Request.Reload(on));
+    assertThat(request(Operation.RELOAD, query, ""))
+        .isEqualTo(new Request.Reload(on, "token t", null));
   }
 
   @Test

@@ -1,6 +1,6 @@
 package dev.sluice.cli.simulate.fabric;
 
-import dev.sluice.cli.command.CommandException;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.cli.simulate.FaultOptionValue;
 import dev.sluice.cli.simulate.SimulationLauncher;
 import dev.sluice.sim.preview.BgpTopology;

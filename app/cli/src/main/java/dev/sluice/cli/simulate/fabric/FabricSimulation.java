@@ -1,7 +1,7 @@
 package dev.sluice.cli.simulate.fabric;
 
 import dev.sluice.api.ExitCode;
-import dev.sluice.cli.command.CommandException;
+import dev.sluice.api.command.CommandException;
 import dev.sluice.cli.command.DurationParser;
 import dev.sluice.cli.simulate.SimulationLauncher;
 import dev.sluice.config.model.Configuration;

@@ -1,0 +1,140 @@
+package dev.sluice.daemon.history;
+
+import dev.sluice.api.rollout.FileText;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * The statements and comments of one configuration file, each with the blocks that enclose it.
+ * Indentation, blank lines and the placement of braces are dropped. Nothing is interpreted, so the
+ * result is the same for every director, and for a file with errors.
+ */
+public final class ConfigLines {
+  private static final Pattern TOKEN =
+      Pattern.compile("[#!].*+|[{}]|(?:\"[^\"]*+\"|\\$\\{[^}]*+}|[^\\s{}])++");
+
+  /** Deeper blocks are not told apart, so that unbalanced braces cannot inflate every line. */
+  private static final int MAX_DEPTH = 8;
+
+  private final Map<Line, Integer> counts = new LinkedHashMap<>();
+  private List<String> blocks = List.of();
+  private int depth;
+  private String lastStatement = "";
+
+  /**
+   * A statement or a comment.
+   *
+   * @param blocks the statements that open the enclosing blocks, outermost first
+   */
+  public record Line(List<String> blocks, String text) {
+    /** Returns the line that opens the enclosing block, or empty at the top level. */
+    Optional<Line> parent() {
+      return blocks.isEmpty()
+          ? Optional.empty()
+          : Optional.of(new Line(blocks.subList(0, blocks.size() - 1), blocks.getLast()));
+    }
+  }
+
+  /**
+   * Reads several versions of a file, given as {@link FileText#base64}. The contents of a top-level
+   * block that all versions have equally often are left out, so the work depends on the difference.
+   */
+  static List<ConfigLines> of(List<List<String>> versions) {
+    Map<List<String>, List<String>> split = new IdentityHashMap<>();
+    List<List<String>> all =
+        versions.stream().map(text -> split.computeIfAbsent(text, ConfigLines::sections)).toList();
+    Map<String, int[]> counts = new HashMap<>();
+    for (int i = 0; i < all.size(); i++) {
+      for (String section : all.get(i)) {
+        counts.computeIfAbsent(section, _ -> new int[all.size()])[i]++;
+      }
+    }
+    counts.values().removeIf(each -> IntStream.of(each).allMatch(count -> count == each[0]));
+    return all.stream().map(sections -> new ConfigLines(sections, counts.keySet())).toList();
+  }
+
+  private ConfigLines(List<String> sections, Set<String> differing) {
+    for (String section : sections) {
+      boolean whole = differing.contains(section);
+      section.lines().takeWhile(_ -> whole || depth == 0).forEach(this::read);
+      depth = 0;
+      blocks = List.of();
+    }
+  }
+
+  /** Cuts a file after each line that closes a top-level block. */
+  private static List<String> sections(List<String> base64) {
+    String text = new String(new FileText("", base64, false, null).bytes(), StandardCharsets.UTF_8);
+    List<String> sections = new ArrayList<>();
+    Matcher tokens = TOKEN.matcher(text);
+    int open = 0;
+    for (int start = 0, from = 0, to; from < text.length(); from = to + 1) {
+      int end = text.indexOf('\n', from);
+      to = end < 0 ? text.length() : end;
+      boolean closes = false;
+      if (text.indexOf('{', from, to) >= 0 || text.indexOf('}', from, to) >= 0) {
+        for (tokens.region(from, to); tokens.find(); ) {
+          char first = text.charAt(tokens.start());
+          closes |= first == '}';
+          open = Math.max(0, open + (first == '{' ? 1 : first == '}' ? -1 : 0));
+        }
+      }
+      if ((closes && open == 0) || to + 1 >= text.length()) {
+        sections.add(text.substring(start, to));
+        start = to + 1;
+      }
+    }
+    return sections;
+  }
+
+  private void read(String line) {
+    List<String> words = new ArrayList<>();
+    for (Matcher tokens = TOKEN.matcher(line); tokens.find(); ) {
+      String token = tokens.group();
+      if (token.equals("{")) {
+        endStatement(words);
+        if (++depth <= MAX_DEPTH) {
+          blocks = Stream.concat(blocks.stream(), Stream.of(lastStatement)).toList();
+        }
+      } else if (token.equals("}")) {
+        endStatement(words);
+        depth = Math.max(0, depth - 1);
+        blocks = List.copyOf(blocks.subList(0, Math.min(depth, blocks.size())));
+      } else if (token.startsWith("#") || token.startsWith("!")) {
+        endStatement(words);
+        counts.merge(new Line(blocks, token.strip()), 1, Integer::sum);
+      } else {
+        words.add(token);
+      }
+    }
+    endStatement(words);
+  }
+
+  private void endStatement(List<String> words) {
+    if (!words.isEmpty()) {
+      lastStatement = String.join(" ", words);
+      counts.merge(new Line(blocks, lastStatement), 1, Integer::sum);
+      words.clear();
+    }
+  }
+
+  /** Returns the distinct lines, in the order of the file. */
+  Set<Line> lines() {
+    return counts.keySet();
+  }
+
+  int count(Line line) {
+    return counts.getOrDefault(line, 0);
+  }
+}
