@@ -141,6 +141,8 @@ start_sluice() {
     # memory in small pages. The two properties spare them a search for providers of sockets, and code
     # made for a single call.
     flags=(-XX:+UseSerialGC -Xms8m -Xmn4m -XX:+UseTransparentHugePages -XX:-UsePerfData
+      # The daemon's heap, so that a file that fits into it also passes 'check' and 'apply'.
+      -XX:MaxRAMPercentage=50 -XX:ErgoHeapSizeLimit=2g
       -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=10
       -Djava.nio.channels.spi.SelectorProvider=sun.nio.ch.EPollSelectorProvider
       -Djdk.reflect.useNativeAccessorOnly=true)

@@ -92,6 +92,13 @@
       <dependencies>
         <dependency>
           <groupId>dev.sluice</groupId>
+          <artifactId>sluice-linux</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>dev.sluice</groupId>
           <artifactId>sluice-api</artifactId>
           <version>${project.version}</version>
           <type>test-jar</type>

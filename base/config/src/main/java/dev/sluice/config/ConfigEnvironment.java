@@ -3,6 +3,7 @@ package dev.sluice.config;
 import dev.sluice.config.model.check.ClientCertificate;
 import dev.sluice.config.model.forwarding.ConnectionLimits.Net;
 import dev.sluice.config.pem.SslFileProblem;
+import dev.sluice.linux.HeapLimit;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
@@ -205,6 +206,11 @@ public interface ConfigEnvironment {
    */
   static ConfigEnvironment ofThisHost(@Nullable String configId) {
     return new HostEnvironment(configId);
+  }
+
+  /** Returns the heap into which the configuration must fit. */
+  default HeapLimit heapLimit() {
+    return HeapLimit.OF_PROCESS;
   }
 
   /** Returns whether this host routes IPv6 packets. */

@@ -8,11 +8,15 @@ import dev.sluice.config.text.ConditionalId;
 import dev.sluice.config.text.ConfigPreprocessor;
 import dev.sluice.config.text.DiagnosticCollector;
 import dev.sluice.config.text.ExpandedConfigRecorder;
+import dev.sluice.config.text.ReadBudget;
+import dev.sluice.config.text.TextSpan;
+import dev.sluice.config.text.TracedText;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -162,8 +166,29 @@ public final class ConfigFile {
       ConfigEnvironment environment,
       ParsedServiceCache unchanged,
       @Nullable ConditionalId director) {
+    Set<String> skipped = new HashSet<>();
+    while (true) {
+      try {
+        return readWithout(skipped, environment, unchanged, director);
+      } catch (ReadBudget.ExhaustedException e) {
+        skipped.add(Objects.requireNonNull(e.include()));
+      }
+    }
+  }
+
+  /**
+   * Parses the file without some included files.
+   *
+   * @throws ReadBudget.ExhaustedException if another included file does not fit into the heap
+   */
+  private @Nullable LoadResult readWithout(
+      Set<String> skipped,
+      ConfigEnvironment environment,
+      ParsedServiceCache unchanged,
+      @Nullable ConditionalId director) {
     DiagnosticCollector diagnostics = new DiagnosticCollector();
-    ConfigPreprocessor reader = new ConfigPreprocessor(environment, diagnostics);
+    var budget = new ReadBudget(environment.heapLimit(), skipped, diagnostics);
+    ConfigPreprocessor reader = new ConfigPreprocessor(environment, diagnostics, budget);
     if (director != null) {
       reader.id().adopt(director);
     }
@@ -179,7 +204,7 @@ public final class ConfigFile {
           diagnostics.verdict(),
           BlockPositions.none());
     }
-    ParseContext context = new ParseContext(environment, diagnostics, reader, interfaces);
+    ParseContext context = new ParseContext(environment, diagnostics, reader, budget, interfaces);
     Configuration configuration;
     List<Diagnostic> onIpvs = List.of();
     Map<Object, AccessListGaps> gaps = Map.of();
@@ -196,6 +221,21 @@ public final class ConfigFile {
       services = loaded.services();
       onIpvs = loaded.onIpvs();
       gaps = loaded.gaps();
+    } catch (ReadBudget.ExhaustedException e) {
+      if (e.include() != null) {
+        throw e;
+      }
+      lastReading = reader.filesRead()::edited;
+      configuration = EmptyConfiguration.get();
+      TracedText last = reader.last();
+      diagnostics.add(
+          Diagnostic.Severity.FATAL,
+          DiagnosticCollector.Effect.NO_CONFIGURATION,
+          LoadResult.TOO_LARGE,
+          last == null ? null : TextSpan.all(last),
+          budget.doesNotFit("the configuration up to this line"),
+          "nothing of it is used",
+          ReadBudget.REMEDY);
     } catch (RuntimeException e) {
       // A bug in the parser must not stop a running daemon, which keeps its active configuration.
       configuration = EmptyConfiguration.get();

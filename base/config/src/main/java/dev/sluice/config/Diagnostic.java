@@ -64,6 +64,21 @@ public record Diagnostic(
         severity, code, position, sourceLine, message, consequence, remedy, counted, notes, name);
   }
 
+  /** Returns this diagnostic as an error that affects the exit status. */
+  public Diagnostic asError() {
+    return new Diagnostic(
+        Severity.ERROR,
+        code,
+        position,
+        sourceLine,
+        message,
+        consequence,
+        remedy,
+        true,
+        notes,
+        subject);
+  }
+
   /** How bad it is. */
   public enum Severity {
     /** The message is informational and does not affect the exit status. */

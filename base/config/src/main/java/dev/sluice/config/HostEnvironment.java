@@ -3,6 +3,7 @@ package dev.sluice.config;
 import dev.sluice.config.model.check.ClientCertificate;
 import dev.sluice.config.pem.SslFileProblem;
 import dev.sluice.config.pem.TlsIdentity;
+import dev.sluice.linux.LimitedFile;
 import dev.sluice.linux.Sysctl;
 import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.RtnetlinkClient;
@@ -340,7 +341,7 @@ final class HostEnvironment implements ConfigEnvironment {
   private static List<String> read(Path file) {
     try {
       return Files.isRegularFile(file, new LinkOption[0])
-          ? Files.readAllLines(file, StandardCharsets.ISO_8859_1)
+          ? new String(LimitedFile.read(file), StandardCharsets.ISO_8859_1).lines().toList()
           : List.of();
     } catch (IOException | InvalidPathException e) {
       return List.of();

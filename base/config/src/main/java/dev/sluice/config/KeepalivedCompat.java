@@ -1,8 +1,8 @@
 package dev.sluice.config;
 
+import dev.sluice.linux.LimitedFile;
 import dev.sluice.linux.process.HostToolRunner;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -99,14 +99,15 @@ public final class KeepalivedCompat {
     if (!Files.isRegularFile(file)) {
       return false;
     }
-    try (var lines = Files.lines(file, StandardCharsets.ISO_8859_1)) {
-      return lines
+    try {
+      return new String(LimitedFile.read(file), StandardCharsets.ISO_8859_1)
+          .lines()
           .map(String::strip)
           .anyMatch(line ->
               !line.isEmpty()
                   && "#!".indexOf(line.charAt(0)) < 0
                   && !line.equals("include " + KEEPALIVED_CONF));
-    } catch (IOException | UncheckedIOException _) {
+    } catch (IOException _) {
       return true;
     }
   }

@@ -83,6 +83,22 @@ public record LoadResult(
   /** The code of a script that does not begin with {@code #!}. */
   public static final String NO_INTERPRETER = "script-no-interpreter";
 
+  /** The code of a main file, or of services, above a limit on size or memory. */
+  public static final String TOO_LARGE = "too-large";
+
+  /** The code of an included file that is skipped because of a limit. */
+  public static final String INCLUDE_TOO_LARGE = "include-too-large";
+
+  /** The codes of the limits in docs/reference/limits.md. */
+  public static final Set<String> LIMIT_CODES =
+      Set.of(
+          TOO_LARGE,
+          INCLUDE_TOO_LARGE,
+          "line-too-long",
+          "expansion-too-long",
+          "expansion-too-deep",
+          "too-many-lines");
+
   private static final Set<String> SCRIPT_NOT_RUN =
       Set.of(
           "script-absent",
@@ -153,6 +169,11 @@ public record LoadResult(
    */
   public List<Diagnostic> scriptsNotRun() {
     return diagnostics.stream().filter(d -> SCRIPT_NOT_RUN.contains(d.code())).toList();
+  }
+
+  /** Returns the first error about a limit. Such a file must not replace a working one. */
+  public Optional<Diagnostic> exceededLimit() {
+    return diagnostics.stream().filter(d -> LIMIT_CODES.contains(d.code())).findFirst();
   }
 
   /** Returns the first error of a service that has kept its previous access lists. */

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -72,6 +74,24 @@ final class DecodedFileTextTest {
     assertThat(result.configuration().vrrpInstances()).isEmpty();
     assertThat(result.diagnostics()).extracting(Diagnostic::code).contains("nul-byte");
     assertThat(result.verdict().exitStatus()).isEqualTo(5);
+  }
+
+  @ParameterizedTest
+  @MethodSource("forms")
+  void inAClusterTheFormIsOnlyAWarning(String text, Charset charset, boolean told)
+      throws IOException {
+    Files.write(directory.resolve("part.conf"), text.getBytes(charset));
+    Path main =
+        Files.writeString(
+            directory.resolve("a.conf"),
+            "include part.conf\ncluster {\ndirector lb1 192.0.2.11\n}\n");
+    var host = new FakeEnvironment();
+    host.addresses.put("eth0", List.of(InetAddress.ofLiteral("192.0.2.11")));
+    LoadResult result = ConfigLoader.load(main, host);
+    assertThat(result.verdict()).isEqualTo(LoadVerdict.CLEAN);
+    assertThat(result.diagnostics())
+        .filteredOn(d -> d.code().equals("saved-as") && d.severity() == Diagnostic.Severity.WARNING)
+        .hasSize(told ? 1 : 0);
   }
 
   @Test

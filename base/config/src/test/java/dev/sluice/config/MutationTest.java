@@ -156,7 +156,7 @@ final class MutationTest {
   void anEndlessSequenceIsRefused() {
     LoadResult result =
         ConfigLoader.parse("x", "~SEQ(i, 1, 1000000000000) instance $i\n", new FakeEnvironment());
-    assertThat(codes(result)).containsExactly("generator");
+    assertThat(codes(result)).containsExactly("too-many-lines");
   }
 
   private static List<String> codes(LoadResult result) {

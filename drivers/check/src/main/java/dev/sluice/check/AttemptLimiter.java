@@ -237,7 +237,7 @@ final class AttemptLimiter {
       warned = true;
       LOG.log(
           System.Logger.Level.WARNING,
-          "checks were delayed for lack of resources: {0}; raise the limit of open files (LimitNOFILE= of the"
+          "checks were delayed for lack of resources: {0}; if open files ran out, raise their limit (LimitNOFILE= of the"
               + " unit)",
           shortageReason);
     }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.sluice.config.model.check.Checker;
+import dev.sluice.config.model.check.Regex;
+import dev.sluice.linux.testing.CappedJvm;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -11,14 +13,19 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -350,6 +357,50 @@ class CheckEngineTest {
       // Without a digest a check does not read megabytes.
       run(get(server.port(), PATIENT, Checks.url("/", null)));
       assertThat(recorder.await(r -> r.changed() && r.up()).evidence()).isEqualTo("HTTP 200");
+    }
+  }
+
+  @Test
+  @Tag("rest")
+  void largePagesThatDoNotFitIntoTheHeapTogetherChangeNoResult() throws Exception {
+    assertThat(CappedJvm.run(48, LargePages.class)).contains("all up");
+  }
+
+  static final class LargePages {
+    public static void main(String[] arguments) throws Exception {
+      byte[] page =
+          ("HTTP/1.0 200 OK\r\n\r\n" + "x".repeat(250_000)).getBytes(StandardCharsets.US_ASCII);
+      LoopbackServer.Handler slow =
+          c -> {
+            String _ = LoopbackServer.head(c);
+            c.getOutputStream().write(page);
+            LockSupport.parkNanos(SHORT.toNanos());
+            c.getOutputStream().write('y');
+          };
+      var ok = new BitSet();
+      ok.set(200);
+      var regex = new Regex("y", List.of(), false, 0, Integer.MAX_VALUE);
+      var checks = new java.util.ArrayList<Checker>();
+      for (int server = 0; server < 15; server++) {
+        int port = new LoopbackServer(slow).port();
+        for (int i = 0; i < 16; i++) {
+          var url = new Checker.Url("/" + i, null, ok, null, regex, false, null);
+          var once = new Checker.Pace(Duration.ofHours(1), 0, SHORT, Duration.ZERO, false);
+          checks.add(Checks.http(Checks.to(port, PATIENT), once, url));
+        }
+      }
+      var results = new LinkedBlockingQueue<CheckResult>();
+      CheckEngine engine = CheckEngine.start(results::add);
+      engine.apply(
+          IntStream.range(0, checks.size())
+              .mapToObj(i -> new CheckTarget(Checks.id(80, i), checks.get(i)))
+              .toList());
+      for (int i = 0; i < checks.size(); i++) {
+        CheckResult result = results.take();
+        assertThat(result.up()).as(result.evidence()).isTrue();
+      }
+      System.out.println("all up");
+      System.exit(0);
     }
   }
 

@@ -2,6 +2,7 @@ package dev.sluice.discovery;
 
 import dev.sluice.linux.DecodedText;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.LimitedFile;
 import dev.sluice.linux.LosslessUtf8;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,6 +12,7 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.text.ParseException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 
 /**
  * Reads the file of a {@code real_server file} source. The parser accepts what people and tools
@@ -21,6 +23,11 @@ import java.util.List;
 final class ServerListFileReader {
   private static final int MAX_BYTES = 1 << 20;
   private static final String SYNTAX_REMEDY = "write ADDRESS [PORT] [weight N] on each line";
+
+  /** A large file needs megabytes while it is parsed, so only two of them are read at a time. */
+  private static final Semaphore LARGE_READS = new Semaphore(2);
+
+  private static final int SMALL_BYTES = 32 << 10;
 
   private ServerListFileReader() {}
 
@@ -34,16 +41,18 @@ final class ServerListFileReader {
       if (!attributes.isRegularFile()) {
         throw new IOException("it is not a regular file"); // Opening a pipe would block.
       }
-      try (var in = Files.newInputStream(file)) {
-        byte[] bytes = in.readNBytes(MAX_BYTES + 1);
-        if (bytes.length > MAX_BYTES) {
-          throw new ServerSourceException(
-              "it is larger than 1 MB", "give the path of the file that lists the servers");
-        }
+      int permits = attributes.size() > SMALL_BYTES ? 1 : 0;
+      LARGE_READS.acquireUninterruptibly(permits);
+      try {
         return parse(
-            LosslessUtf8.forDisplay(DecodedText.of(bytes).text()),
+            LosslessUtf8.forDisplay(DecodedText.of(LimitedFile.read(file, MAX_BYTES)).text()),
             attributes.permissions().contains(PosixFilePermission.OTHERS_READ));
+      } finally {
+        LARGE_READS.release(permits);
       }
+    } catch (LimitedFile.TooLargeException e) {
+      throw new ServerSourceException(
+          FileError.reason(e), "give the path of the file that lists the servers");
     } catch (IOException e) {
       throw new ServerSourceException(
           "it cannot be read: " + FileError.reason(e), "check the program that writes it");

@@ -35,6 +35,7 @@ public final class ServerSourcePoller implements AutoCloseable {
   private static final Duration SETTLE_DELAY = Duration.ofMillis(200);
 
   private final Origin origin;
+  private final ServerListBudget budget;
   private final Consumer<DiscoveryEvent> events;
   private final Runnable changed;
   private final Thread thread;
@@ -43,10 +44,10 @@ public final class ServerSourcePoller implements AutoCloseable {
   private volatile boolean closed;
 
   /**
-   * The result of the last poll, for which {@link #unusable} was computed. Only the polling thread
-   * uses these two fields.
+   * A hash of the result of the last poll, for which {@link #unusable} was computed. Only the
+   * polling thread uses these two fields.
    */
-  private Set<DiscoveredServer> screened = Set.of();
+  private int screened;
 
   private ServerAddressFilter unusable = new ServerAddressFilter(Set.of(), Set.of());
 
@@ -78,9 +79,12 @@ public final class ServerSourcePoller implements AutoCloseable {
       Origin origin,
       Set<InetAddress> services,
       List<DiscoveredServer> known,
+      ServerListBudget budget,
       Consumer<DiscoveryEvent> events,
       Runnable changed) {
     this.origin = origin;
+    this.budget = budget;
+    budget.hold(origin, known.size());
     this.events = events;
     this.changed = changed;
     this.state =
@@ -103,9 +107,10 @@ public final class ServerSourcePoller implements AutoCloseable {
       Origin origin,
       Set<InetAddress> services,
       List<DiscoveredServer> known,
+      ServerListBudget budget,
       Consumer<DiscoveryEvent> events,
       Runnable changed) {
-    var source = new ServerSourcePoller(origin, services, known, events, changed);
+    var source = new ServerSourcePoller(origin, services, known, budget, events, changed);
     source.thread.start();
     return source;
   }
@@ -189,12 +194,14 @@ public final class ServerSourcePoller implements AutoCloseable {
           };
     }
     // Cached, because thousands of sources must not each list the host's addresses every second.
-    Set<DiscoveredServer> named = Set.copyOf(listing.servers());
-    if (!named.equals(screened) || !unusable.services().equals(services)) {
+    int named = Set.copyOf(listing.servers()).hashCode();
+    if (named != screened || !unusable.services().equals(services)) {
       screened = named;
       unusable = ServerAddressFilter.forLocalHost(services);
     }
-    return listing.accept(origin.ipv6(), unusable, state.servers);
+    ServerListing.Accepted accepted = listing.accept(origin.ipv6(), unusable, state.servers);
+    budget.reserve(origin, accepted.servers().size());
+    return accepted;
   }
 
   private synchronized void onSuccess(ServerListing.Accepted list) {
@@ -204,12 +211,19 @@ public final class ServerSourcePoller implements AutoCloseable {
         list.ignored() == null
             ? null
             : new Diagnosis(list.ignored(), ServerListing.UNUSABLE_ADDRESS_REMEDY);
-    state = new State(servers, Instant.now(), null, warning);
+    setState(new State(servers, Instant.now(), null, warning));
     if (!closed && before.fault != null) {
       events.accept(new DiscoveryEvent.Recovered(origin.label()));
     }
     if (!closed && !servers.equals(before.servers)) {
       changed.run();
+    }
+  }
+
+  private void setState(State next) {
+    state = next;
+    if (!closed) {
+      budget.hold(origin, next.servers.size());
     }
   }
 
@@ -221,7 +235,7 @@ public final class ServerSourcePoller implements AutoCloseable {
             ? "it has never listed a server"
             : count == 1 ? "its last server stays" : "its last " + count + " servers stay";
     var fault = new Diagnosis(why.getMessage() + "; " + kept, why.remedy());
-    state = new State(before.servers, before.lastSuccessAt, fault, null);
+    setState(new State(before.servers, before.lastSuccessAt, fault, null));
     if (!closed && before.fault == null) {
       events.accept(new DiscoveryEvent.Failed(origin.label(), fault.sentence()));
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.model.service.ServerSource.Kind;
 import dev.sluice.config.model.service.ServerSource.Origin;
+import dev.sluice.linux.HeapLimit;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -51,7 +52,12 @@ class ServerSourcePollerTest {
     var origin = new Origin(Kind.FILE, file.toString(), false, null, 53, Duration.ofMillis(5));
     try (var source =
         ServerSourcePoller.start(
-            origin, VIP, List.of(), e -> heard.add(e.toString()), () -> heard.add("changed"))) {
+            origin,
+            VIP,
+            List.of(),
+            new ServerListBudget(HeapLimit.OF_PROCESS),
+            e -> heard.add(e.toString()),
+            () -> heard.add("changed"))) {
       assertThat(next()).contains("it cannot be read", "it has never listed a server");
       write(file, GOOD);
       assertThat(List.of(next(), next())).last().isEqualTo("changed");
@@ -106,7 +112,12 @@ class ServerSourcePollerTest {
     var origin = new Origin(Kind.FILE, file.toString(), false, null, 53, Duration.ofMinutes(1));
     try (var _ =
         ServerSourcePoller.start(
-            origin, VIP, List.of(), e -> heard.add(e.toString()), () -> heard.add("changed"))) {
+            origin,
+            VIP,
+            List.of(),
+            new ServerListBudget(HeapLimit.OF_PROCESS),
+            e -> heard.add(e.toString()),
+            () -> heard.add("changed"))) {
       assertThat(next()).contains("it lists 16385 servers");
     }
   }
@@ -123,7 +134,12 @@ class ServerSourcePollerTest {
               Kind.DNS, "w.test", false, here, nameserver.getLocalPort(), Duration.ofMinutes(1));
       try (var _ =
               ServerSourcePoller.start(
-                  origin, VIP, List.of(), e -> heard.add(e.toString()), () -> {});
+                  origin,
+                  VIP,
+                  List.of(),
+                  new ServerListBudget(HeapLimit.OF_PROCESS),
+                  e -> heard.add(e.toString()),
+                  () -> {});
           Socket asked = nameserver.accept()) {
         // The question behind its length, with the flags of the answer.
         byte[] message = asked.getInputStream().readNBytes(2 + 12 + "-w.test.".length() + 4);
@@ -137,7 +153,13 @@ class ServerSourcePollerTest {
   void aPathThatCannotBeIsAWarning() throws InterruptedException {
     var origin = new Origin(Kind.FILE, "/web\0", false, null, 53, Duration.ofMinutes(1));
     try (var _ =
-        ServerSourcePoller.start(origin, VIP, List.of(), e -> heard.add(e.toString()), () -> {})) {
+        ServerSourcePoller.start(
+            origin,
+            VIP,
+            List.of(),
+            new ServerListBudget(HeapLimit.OF_PROCESS),
+            e -> heard.add(e.toString()),
+            () -> {})) {
       assertThat(next()).startsWith("Failed").contains("remedy");
     }
   }

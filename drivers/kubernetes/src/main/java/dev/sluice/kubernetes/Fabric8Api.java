@@ -149,6 +149,7 @@ public final class Fabric8Api implements ClusterApi {
               .withHttpClientFactory(new StrongTls(file.serverName()))
               .withHttpClientBuilderConsumer(http ->
                   http.addOrReplaceInterceptor("ascii", new AsciiResponseInterceptor())
+                      .addOrReplaceInterceptor("size", new ResponseSizeLimiter())
                       .addOrReplaceInterceptor("watches", watches)
                       .sslContext(keys, trust))
               .withKubernetesSerialization(json)

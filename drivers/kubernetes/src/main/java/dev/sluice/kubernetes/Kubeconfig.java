@@ -6,6 +6,7 @@ import dev.sluice.config.pem.TlsIdentity;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.DecodedText;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.LimitedFile;
 import io.fabric8.kubernetes.api.model.AuthInfo;
 import io.fabric8.kubernetes.api.model.Cluster;
 import io.fabric8.kubernetes.api.model.NamedAuthInfo;
@@ -292,7 +293,7 @@ final class Kubeconfig {
     try {
       FileError.requireRegularFile(file);
       // A bundle of certificates may be a concatenation of files, each with its own mark.
-      return DecodedText.of(Files.readAllBytes(file)).text().replace("\ufeff", "");
+      return DecodedText.of(LimitedFile.read(file)).text().replace("\ufeff", "");
     } catch (IOException e) {
       throw new IOException("cannot read " + file + ": " + FileError.reason(e), e);
     }

@@ -9,6 +9,7 @@ import dev.sluice.discovery.kubernetes.HostNetwork;
 import dev.sluice.discovery.kubernetes.KubernetesAddressPolicy;
 import dev.sluice.discovery.kubernetes.KubernetesObjectCache;
 import dev.sluice.discovery.kubernetes.KubernetesWatcher;
+import dev.sluice.linux.HeapLimit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +41,8 @@ class ConnectionTest {
   private FakeApiServer server;
   private long nanos;
   private final Fabric8Api api = new Fabric8Api(() -> nanos);
-  private final KubernetesObjectCache mirror = new KubernetesObjectCache(() -> {});
+  private final KubernetesObjectCache mirror =
+      new KubernetesObjectCache(HeapLimit.OF_PROCESS, () -> {});
 
   @BeforeEach
   void start() throws Exception {

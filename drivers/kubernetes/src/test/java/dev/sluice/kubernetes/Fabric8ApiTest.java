@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.sluice.discovery.kubernetes.KubernetesObjectCache;
+import dev.sluice.linux.HeapLimit;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -24,6 +25,7 @@ class Fabric8ApiTest {
 
   @TempDir Path folder;
   private ServerSocket server;
+  private volatile boolean endless;
 
   @BeforeEach
   void listen() throws IOException {
@@ -39,6 +41,14 @@ class Fabric8ApiTest {
   private void serve() {
     while (!server.isClosed()) {
       try (Socket client = server.accept()) {
+        if (endless) {
+          client
+              .getOutputStream()
+              .write("HTTP/1.1 200 OK\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+          while (!server.isClosed()) {
+            client.getOutputStream().write(new byte[1 << 16]);
+          }
+        }
         client
             .getOutputStream()
             .write(
@@ -67,7 +77,8 @@ class Fabric8ApiTest {
 
   private static IOException failure(Fabric8Api api) {
     return assertThrows(
-        IOException.class, () -> api.listAndWatch(new KubernetesObjectCache(() -> {})));
+        IOException.class,
+        () -> api.listAndWatch(new KubernetesObjectCache(HeapLimit.OF_PROCESS, () -> {})));
   }
 
   @Test
@@ -77,6 +88,15 @@ class Fabric8ApiTest {
       var trace = new StringWriter();
       failure(api).printStackTrace(new PrintWriter(trace));
       assertThat(trace.toString()).contains("has a line break").doesNotContain(SECRET);
+    }
+  }
+
+  @Test
+  void anEndlessAnswerEndsAtItsShareOfTheHeap() throws IOException {
+    endless = true;
+    try (var api = new Fabric8Api()) {
+      String _ = api.open(kubeconfig("", "t"));
+      assertThat(failure(api)).hasMessageContaining("an answer is larger than");
     }
   }
 

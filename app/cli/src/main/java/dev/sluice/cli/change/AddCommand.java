@@ -4,10 +4,10 @@ import dev.sluice.api.command.CommandException;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.cli.command.Declare;
 import dev.sluice.cli.command.Subcommand;
+import dev.sluice.linux.DecodedText;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.LimitedFile;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Model.CommandSpec;
@@ -19,6 +19,9 @@ import picocli.CommandLine.ParseResult;
  * runtime override: the configuration file does not change.
  */
 public final class AddCommand implements Subcommand {
+  /** Far more than a block may have. The daemon names the exact limit. */
+  private static final int MAX_FILE_BYTES = 1 << 20;
+
   @Override
   public void declare(CommandSpec spec) {
     ServiceChangeCall.declare(
@@ -77,9 +80,11 @@ public final class AddCommand implements Subcommand {
 
   private static String readServiceBlock(String file) {
     try {
-      return file.equals("-")
-          ? new String(System.in.readAllBytes(), StandardCharsets.UTF_8)
-          : Files.readString(Path.of(file));
+      byte[] bytes =
+          file.equals("-")
+              ? LimitedFile.read(System.in, MAX_FILE_BYTES)
+              : LimitedFile.read(Path.of(file), MAX_FILE_BYTES);
+      return DecodedText.of(bytes).text();
     } catch (IOException e) {
       throw CommandException.failed("cannot read " + file + ": " + FileError.reason(e));
     }

@@ -8,6 +8,7 @@ import dev.sluice.cli.command.Subcommand;
 import dev.sluice.config.ConfigFormatter;
 import dev.sluice.config.DecodedFileText;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.LimitedFile;
 import dev.sluice.linux.LosslessUtf8;
 import dev.sluice.linux.process.DaemonUser;
 import dev.sluice.linux.state.AtomicFile;
@@ -80,7 +81,9 @@ public final class FmtCommand implements Subcommand {
 
   private static byte[] read(Path file) {
     try (var _ = DaemonUser.at(file)) {
-      return Files.readAllBytes(file);
+      return LimitedFile.read(file);
+    } catch (LimitedFile.TooLargeException e) {
+      throw CommandException.failed("cannot read " + file + ": " + e.getMessage());
     } catch (IOException e) {
       throw CommandException.failed(
           "cannot read "

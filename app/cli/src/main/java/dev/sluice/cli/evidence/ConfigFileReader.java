@@ -12,9 +12,9 @@ import dev.sluice.daemon.history.AcceptedConfigStore;
 import dev.sluice.diagnose.otherdaemons.DaemonDirectories;
 import dev.sluice.diagnose.otherdaemons.OtherDaemon;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.LimitedFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -61,7 +61,7 @@ final class ConfigFileReader {
   private static String read(Path file) {
     try {
       FileError.requireRegularFile(file);
-      return decode(Files.readAllBytes(file));
+      return decode(LimitedFile.read(file));
     } catch (IOException e) {
       throw CommandException.failed("cannot read " + file + ": " + FileError.reason(e));
     }

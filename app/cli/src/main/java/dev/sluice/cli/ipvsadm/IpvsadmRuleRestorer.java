@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
  * begin with {@code #} are comments.
  *
  * <p>With {@code -R}, the first line that cannot be parsed ends the restore, and the earlier lines
- * stay in effect. A line that the table refuses does not end it. {@code ipvsadm-restore} replaces
- * the table, so it parses all lines before it changes anything. Each error message names its line.
+ * stay in effect. A line that the table refuses does not end it, unless the table is full. {@code
+ * ipvsadm-restore} replaces the table, so it parses all lines before it changes anything. Each
+ * error message names its line.
  *
  * <p>{@link IpvsadmCommand} uses an instance once, on the main thread.
  */
@@ -34,11 +35,19 @@ final class IpvsadmRuleRestorer {
    */
   private static final int MAX_BATCH_SIZE = 5000;
 
+  /** More than the data plane's maxima of services and servers together. */
+  private static final int MAX_LINES = 250_000;
+
+  private static final int MAX_LINE_CHARS = 4096;
+  private static final int MAX_CHARS = 32 << 20;
+
   private final IpvsAccess table;
   private final NameLookup names;
   private final PrintStream err;
   private final List<Rule> rules = new ArrayList<>();
   private int lineNumber;
+  private int characters;
+  private boolean afterReturn;
   private int exitCode = ExitCode.OK;
 
   /** A parsed input line, with its number and text for error messages. */
@@ -50,24 +59,30 @@ final class IpvsadmRuleRestorer {
     this.err = err;
   }
 
-  /** Adds the rules to the table as they arrive, and returns the exit code. */
+  /**
+   * Adds the rules to the table whenever the input pauses, and returns the exit code. A file never
+   * pauses, so one above a limit changes nothing.
+   */
   int add(InputStream input) {
     try {
       BufferedReader in = DecodedText.reader(input);
-      for (String line = in.readLine(); line != null; line = in.readLine()) {
-        if (!parseLine(line)) {
-          sendBatch();
+      for (String line = readLine(in); line != null && parseLine(line); line = readLine(in)) {
+        if (!in.ready() && !sendRules()) {
           return exitCode;
         }
-        if (rules.size() >= MAX_BATCH_SIZE || !in.ready()) {
-          sendBatch();
-        }
       }
-      sendBatch();
-      return exitCode;
+    } catch (LimitException e) {
+      err.println(
+          e.getMessage()
+              + "; nothing was applied from line "
+              + (rules.isEmpty() ? lineNumber : rules.getFirst().line())
+              + " on");
+      return IpvsadmUsageException.REFUSED;
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read the rules to restore", e);
     }
+    boolean _ = sendRules();
+    return exitCode;
   }
 
   /**
@@ -77,12 +92,15 @@ final class IpvsadmRuleRestorer {
   int replace(InputStream input) {
     try {
       BufferedReader in = DecodedText.reader(input);
-      for (String line = in.readLine(); line != null; line = in.readLine()) {
+      for (String line = readLine(in); line != null; line = readLine(in)) {
         if (!parseLine(line)) {
           err.println("sluice: no rule was changed");
           return exitCode;
         }
       }
+    } catch (LimitException e) {
+      err.println(e.getMessage() + "; no rule was changed");
+      return IpvsadmUsageException.REFUSED;
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read the rules to restore", e);
     }
@@ -92,17 +110,72 @@ final class IpvsadmRuleRestorer {
       err.println(IpvsadmErrorMessages.text(flush.operation(), emptied));
       return IpvsadmUsageException.REFUSED;
     }
-    while (!rules.isEmpty()) {
-      sendBatch();
-    }
+    boolean _ = sendRules();
     return exitCode;
+  }
+
+  /** Thrown for input above a limit, which is probably not a list of rules. */
+  private static final class LimitException extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    LimitException(String fact) {
+      super("sluice: " + fact);
+    }
+  }
+
+  /** Reads and counts a line, which may end in LF, CR LF or CR. Returns null at the end. */
+  private @Nullable String readLine(BufferedReader in) throws IOException, LimitException {
+    int c = in.read();
+    c = afterReturn && c == '\n' ? in.read() : c;
+    if (c < 0) {
+      return null;
+    }
+    if (++lineNumber > MAX_LINES) {
+      throw new LimitException("the input has more than " + MAX_LINES + " lines");
+    }
+    var line = new StringBuilder();
+    for (; c >= 0 && c != '\n' && c != '\r'; c = in.read()) {
+      if (line.append((char) c).length() > MAX_LINE_CHARS) {
+        throw new LimitException(
+            "line " + lineNumber + " has more than " + MAX_LINE_CHARS + " characters");
+      }
+    }
+    // Waiting for an LF would block, and one that stays unread would look like a further line.
+    afterReturn = c == '\r';
+    if (afterReturn && in.ready()) {
+      in.mark(1);
+      afterReturn = false;
+      if (in.read() != '\n') {
+        in.reset();
+      }
+    }
+    characters += line.length();
+    if (characters > MAX_CHARS) {
+      throw new LimitException("the input is larger than " + (MAX_CHARS >> 20) + " MB");
+    }
+    return line.toString();
+  }
+
+  /** Applies the queued rules. Returns false if the table is full, which ends the restore. */
+  private boolean sendRules() {
+    while (!rules.isEmpty()) {
+      if (!sendBatch()) {
+        if (!rules.isEmpty()) {
+          err.println(
+              "sluice: the table is full; nothing was applied from line "
+                  + rules.getFirst().line()
+                  + " on");
+        }
+        return false;
+      }
+    }
+    return true;
   }
 
   /**
    * Parses a line and queues its rule. Prints the error and returns false if the line is invalid.
    */
   private boolean parseLine(String line) {
-    lineNumber++;
     if (line.stripLeading().startsWith("#")) {
       return true;
     }
@@ -173,12 +246,9 @@ final class IpvsadmRuleRestorer {
 
   /**
    * Applies the next batch of queued rules. A refused rule is reported, and does not stop the
-   * others.
+   * others. Returns false if the table had no room for a rule.
    */
-  private void sendBatch() {
-    if (rules.isEmpty()) {
-      return;
-    }
+  private boolean sendBatch() {
     List<Rule> batch = rules.subList(0, Math.min(MAX_BATCH_SIZE, rules.size()));
     List<IpvsOutcome> outcomes = table.restore(batch.stream().map(Rule::change).toList());
     for (int i = 0; i < outcomes.size(); i++) {
@@ -192,5 +262,6 @@ final class IpvsadmRuleRestorer {
       }
     }
     batch.clear();
+    return outcomes.stream().noneMatch(o -> o.result() == IpvsOutcome.Result.NO_ROOM);
   }
 }

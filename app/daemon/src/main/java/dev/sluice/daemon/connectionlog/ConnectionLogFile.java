@@ -37,6 +37,11 @@ final class ConnectionLogFile {
    */
   private static final long ROTATION_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+  /**
+   * The log leaves a twentieth of its file system free for other programs, but at most this much.
+   */
+  private static final long MAX_RESERVE_BYTES = 256L << 20;
+
   private final Path path;
   private final LostLogLineCounter loss = new LostLogLineCounter();
   private boolean opened;
@@ -70,6 +75,9 @@ final class ConnectionLogFile {
   int append(byte[] lines, long nowNanos) {
     ByteBuffer buffer = ByteBuffer.wrap(lines);
     try (FileChannel file = open()) {
+      if (lines.length > 0) {
+        requireReserve();
+      }
       if (!lastWriteSucceeded) {
         terminatePartialLine(file);
       }
@@ -86,6 +94,16 @@ final class ConnectionLogFile {
       }
       loss.add(lost, nowNanos);
       return lost;
+    }
+  }
+
+  private void requireReserve() throws IOException {
+    // A file system that does not report its size has a reserve of 0.
+    long reserve = Math.min(MAX_RESERVE_BYTES, path.toFile().getTotalSpace() / 20);
+    if (path.toFile().getUsableSpace() < reserve) {
+      throw new IOException(
+          "it pauses while less than %.1f MB of its file system are free"
+              .formatted(reserve / (double) (1 << 20)));
     }
   }
 

@@ -12,9 +12,12 @@ import dev.sluice.director.event.JournalEvent;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.discovery.DiscoveredServer;
 import dev.sluice.discovery.ServerHealth;
+import dev.sluice.discovery.ServerListBudget;
+import dev.sluice.discovery.ServerListBudget.Load;
 import dev.sluice.discovery.ServerSourcePoller;
 import dev.sluice.discovery.ServiceWithDiscoveredServers;
 import dev.sluice.linux.Diagnosis;
+import dev.sluice.linux.HeapLimit;
 import dev.sluice.linux.state.StateFile;
 import dev.sluice.linux.state.StateFileChecksum;
 import java.net.InetAddress;
@@ -58,6 +61,7 @@ public final class ServerDiscoveryService {
   private final TaskCoalescer serversChangedTask;
   private final TaskCoalescer priorityReviewTask;
   private final StateFile store;
+  private final ServerListBudget budget = new ServerListBudget(HeapLimit.OF_PROCESS);
 
   /** The poller of each source, by its origin, which is the DNS name or the file that it reads. */
   private Map<Origin, ServerSourcePoller> sources = Map.of();
@@ -144,11 +148,15 @@ public final class ServerDiscoveryService {
     Map<Origin, ServerSourcePoller> unusedSources = new HashMap<>(sources);
     Map<Origin, ServerSourcePoller> next = new LinkedHashMap<>();
     Map<Origin, Set<InetAddress>> vipsByOrigin = new LinkedHashMap<>();
+    Map<Origin, Load> loads = new HashMap<>();
     for (VirtualServer service : plan.pools().values()) {
       for (ServerSource source : service.sources()) {
         vipsByOrigin.computeIfAbsent(source.origin(), _ -> new HashSet<>()).add(service.address());
+        loads.merge(
+            source.origin(), Load.perEntry(source, plan.members(service.key()).size()), Load::plus);
       }
     }
+    budget.configure(loads, loads.isEmpty() ? 0 : plan.spareBytes(HeapLimit.OF_PROCESS));
     vipsByOrigin.forEach((origin, addresses) -> {
       ServerSourcePoller source =
           unusedSources.containsKey(origin)
@@ -167,6 +175,7 @@ public final class ServerDiscoveryService {
         origin,
         vips,
         lastGoodServersOf(origin),
+        budget,
         event -> journal.accept(new JournalEvent.Discovery(event)),
         serversChangedTask::requestRun);
   }
@@ -198,29 +207,75 @@ public final class ServerDiscoveryService {
 
   private Map<VirtualServer.Key, ServiceWithDiscoveredServers> resolve(
       ServicePlan plan, ServicePlan running) {
+    List<VirtualServer> services =
+        plan.pools().values().stream().filter(service -> !service.sources().isEmpty()).toList();
+    long room = services.isEmpty() ? 0 : plan.spareBytes(HeapLimit.OF_PROCESS);
+    // The budget has admitted each list for the services that use it already. A start or a reload
+    // can give a known list to more services than fit.
+    Load total = services.stream().map(s -> load(plan, s, true)).reduce(Load.NONE, Load::plus);
+    Load wanted = services.stream().map(s -> load(plan, s, false)).reduce(total, Load::plus);
+    String excess = budget.describeExcess(wanted, room);
     Map<VirtualServer.Key, ServiceWithDiscoveredServers> all = new LinkedHashMap<>();
-    plan.pools()
-        .forEach((key, service) -> {
-          if (!service.sources().isEmpty()) {
-            VirtualServer runningService = running.pools().get(key);
-            all.put(
-                key,
-                resolve(
-                    service,
-                    runningService == null
-                        ? null
-                        : resolvedServices.getOrDefault(
-                            key, ServiceWithDiscoveredServers.none(runningService))));
-          }
-        });
+    for (VirtualServer service : services) {
+      VirtualServer runningService = running.pools().get(service.key());
+      ServiceWithDiscoveredServers before =
+          runningService == null
+              ? null
+              : resolvedServices.getOrDefault(
+                  service.key(), ServiceWithDiscoveredServers.none(runningService));
+      Load next = total.plus(load(plan, service, false));
+      if (excess == null || budget.describeExcess(next, room) == null) {
+        total = next;
+        all.put(service.key(), resolve(service, before, this::lastGoodServersOf));
+      } else {
+        all.put(service.key(), resolveWithoutNewLists(service, before, excess));
+      }
+    }
     return all;
   }
 
+  /**
+   * Returns the load of the known lists that a service uses already, or of those that it does not.
+   */
+  private Load load(ServicePlan plan, VirtualServer service, boolean inUse) {
+    int members = plan.members(service.key()).size();
+    return service.sources().stream()
+        .filter(source -> isInUse(service, source.origin()) == inUse)
+        .map(source ->
+            Load.perEntry(source, members).times(lastGoodServersOf(source.origin()).size()))
+        .reduce(Load.NONE, Load::plus);
+  }
+
+  private boolean isInUse(VirtualServer service, Origin origin) {
+    ServiceWithDiscoveredServers resolved = resolvedServices.get(service.key());
+    return resolved != null && !resolved.lists().getOrDefault(origin, List.of()).isEmpty();
+  }
+
+  private ServiceWithDiscoveredServers resolveWithoutNewLists(
+      VirtualServer service, @Nullable ServiceWithDiscoveredServers before, String excess) {
+    ServiceWithDiscoveredServers result =
+        resolve(
+            service,
+            before,
+            origin -> isInUse(service, origin) ? lastGoodServersOf(origin) : List.of());
+    Map<String, Diagnosis> warnings = new LinkedHashMap<>(result.warnings());
+    for (ServerSource source : service.sources()) {
+      if (!isInUse(service, source.origin())) {
+        String label = source.origin().label();
+        String fact = "real_server " + label + ": " + excess + "; some services do not use it";
+        warnings.put(label, new Diagnosis(fact, ServerListBudget.REMEDY));
+      }
+    }
+    return new ServiceWithDiscoveredServers(result.service(), result.lists(), warnings);
+  }
+
   private ServiceWithDiscoveredServers resolve(
-      VirtualServer service, @Nullable ServiceWithDiscoveredServers before) {
+      VirtualServer service,
+      @Nullable ServiceWithDiscoveredServers before,
+      Function<Origin, List<DiscoveredServer>> lists) {
     ServerHealth currentHealth =
         before == null ? ServerHealth.UNKNOWN : health.apply(before.service());
-    return ServiceWithDiscoveredServers.of(service, before, this::lastGoodServersOf, currentHealth);
+    return ServiceWithDiscoveredServers.of(service, before, lists, currentHealth);
   }
 
   private static ServicePlan replaceServices(
@@ -265,7 +320,10 @@ public final class ServerDiscoveryService {
   private boolean needsOtherPriority(ServiceWithDiscoveredServers running) {
     VirtualServer service =
         running.hasFallbacks() ? configuredPlan.pools().get(running.service().key()) : null;
-    return service != null && !resolve(service, running).service().equals(running.service());
+    return service != null
+        && !resolve(service, running, origin -> running.lists().getOrDefault(origin, List.of()))
+            .service()
+            .equals(running.service());
   }
 
   /** Returns the problems of the sources, and of the file that stores their server lists. */
@@ -285,7 +343,7 @@ public final class ServerDiscoveryService {
         .forEach(
             s -> all.addAll(ProblemCode.SOURCE_IGNORED.ofEach(Subject.Kind.SOURCE, s.warnings())));
     all.addAll(problems(ProblemCode.SOURCE_IGNORED, ServerSourcePoller.State::warning));
-    return all;
+    return all.stream().distinct().toList();
   }
 
   private List<Problem> problems(

@@ -20,6 +20,7 @@ import dev.sluice.director.manual.IpvsadmServiceTable;
 import dev.sluice.director.plan.CapacityShortage;
 import dev.sluice.director.plan.ServiceTableApplyResult;
 import dev.sluice.director.port.DirectorInput;
+import dev.sluice.linux.HeapLimit;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.lvs.DataPlane;
 import dev.sluice.lvs.PlaneException;
@@ -62,6 +63,9 @@ public final class IpvsadmService implements IpvsStatisticsSource {
 
   /** How long to wait for the file of manual rules to be written. */
   private static final long STORE_TIMEOUT_MILLIS = 1_000;
+
+  private static final Set<IpvsChange.Operation> ADDITIONS =
+      Set.of(IpvsChange.Operation.ADD_SERVICE, IpvsChange.Operation.ADD_SERVER);
 
   private final ServiceStateSources services;
   private final DirectorLoop director;
@@ -283,6 +287,11 @@ public final class IpvsadmService implements IpvsStatisticsSource {
     IpvsadmServiceTable before = manualRules;
     IpvsadmServiceTable.BatchResult steps =
         before.apply(changes, this::configured, validator::validateSupported);
+    if (!fitsIntoHeap(steps.table(), before)) {
+      String reason =
+          "the services and servers would not fit into " + HeapLimit.OF_PROCESS.describe();
+      return applyInHalves(changes, reason);
+    }
     manualRules = steps.table();
     var outcomes = new ArrayList<>(steps.outcomes());
     for (int i = 0; i < outcomes.size(); i++) {
@@ -298,15 +307,8 @@ public final class IpvsadmService implements IpvsStatisticsSource {
     if (!shortage.reasons().isEmpty()) {
       manualRules = before;
       ServiceTableApplyResult _ = publishRules();
-      int half = changes.size() / 2;
-      if (half == 0 || shortage.growing()) {
-        return Collections.nCopies(
-            changes.size(),
-            new IpvsOutcome(IpvsOutcome.Result.NO_ROOM, String.join("; ", shortage.lines())));
-      }
-      outcomes.clear();
-      outcomes.addAll(applyBatch(changes.subList(0, half)));
-      outcomes.addAll(applyBatch(changes.subList(half, changes.size())));
+      String reason = String.join("; ", shortage.lines());
+      return shortage.growing() ? noRoom(changes, reason) : applyInHalves(changes, reason);
     } else if (!result.refusal().isEmpty() && outcomes.getLast().done()) {
       outcomes.set(
           outcomes.size() - 1,
@@ -315,6 +317,31 @@ public final class IpvsadmService implements IpvsStatisticsSource {
                   + result.refusal()));
     }
     return outcomes;
+  }
+
+  private boolean fitsIntoHeap(IpvsadmServiceTable next, IpvsadmServiceTable before) {
+    long bytes = next.heapBytes();
+    return bytes <= before.heapBytes()
+        || bytes <= services.view().plan().spareBytes(HeapLimit.OF_PROCESS);
+  }
+
+  private List<IpvsOutcome> applyInHalves(List<IpvsChange> changes, String reason) {
+    int half = changes.size() / 2;
+    if (half == 0) {
+      return noRoom(changes, reason);
+    }
+    var outcomes = new ArrayList<>(applyBatch(changes.subList(0, half)));
+    List<IpvsChange> rest = changes.subList(half, changes.size());
+    // Trying each further addition would cost two tables for each of thousands of lines.
+    boolean full =
+        outcomes.getLast().result() == IpvsOutcome.Result.NO_ROOM
+            && rest.stream().map(IpvsChange::operation).allMatch(ADDITIONS::contains);
+    outcomes.addAll(full ? Collections.nCopies(rest.size(), outcomes.getLast()) : applyBatch(rest));
+    return outcomes;
+  }
+
+  private static List<IpvsOutcome> noRoom(List<IpvsChange> changes, String reason) {
+    return Collections.nCopies(changes.size(), new IpvsOutcome(IpvsOutcome.Result.NO_ROOM, reason));
   }
 
   /** Returns whether none of the changes was applied. */

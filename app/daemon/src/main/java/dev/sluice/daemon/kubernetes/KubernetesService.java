@@ -14,6 +14,7 @@ import dev.sluice.discovery.kubernetes.KubernetesPlan;
 import dev.sluice.discovery.kubernetes.KubernetesSnapshot;
 import dev.sluice.discovery.kubernetes.KubernetesSnapshotCodec;
 import dev.sluice.discovery.kubernetes.KubernetesWatcher;
+import dev.sluice.linux.HeapLimit;
 import dev.sluice.linux.state.StateFile;
 import dev.sluice.linux.state.StateFileChecksum;
 import dev.sluice.report.status.KubernetesReports;
@@ -59,6 +60,7 @@ public final class KubernetesService {
   private volatile @Nullable KubernetesWatcher source;
   private volatile @Nullable KubernetesPlan plan;
   private volatile DirectorInput.Kubernetes input = DirectorInput.Kubernetes.NONE;
+  private long roomBytes;
   private boolean needsStoring;
   private boolean allocates;
   private boolean knowsGateways;
@@ -101,6 +103,7 @@ public final class KubernetesService {
     }
     losses = lossesUnder(configuration, services);
     configuredScope = scope;
+    roomBytes = scope == null ? 0 : services.spareBytes(HeapLimit.OF_PROCESS);
     KubernetesWatcher running = source;
     if (scope == null) {
       // The stored state stays on disk, because the block may be missing by mistake.
@@ -176,6 +179,7 @@ public final class KubernetesService {
             scope,
             cluster == null ? KubernetesSnapshot.EMPTY : cluster,
             currentSource.inUseElsewhere(),
+            roomBytes,
             plan);
     plan = next;
     needsStoring |= listed;

@@ -125,7 +125,7 @@ public final class BrokenConfigReloadGuard {
    */
   public static @Nullable String checkStructure(LoadResult loaded) {
     for (Diagnostic d : loaded.diagnostics()) {
-      if (breaksStructure(d)) {
+      if (breaksStructure(d) || LoadResult.LIMIT_CODES.contains(d.code())) {
         return locationPrefix(d) + d.message();
       }
     }

@@ -1,6 +1,7 @@
 package dev.sluice.daemon.reload;
 
 import dev.sluice.api.rollout.Revision;
+import dev.sluice.linux.LimitedFile;
 import dev.sluice.linux.state.StateFileChecksum;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -38,7 +39,7 @@ public final class ConfigTextDigest {
     long sum = Long.parseLong(checksum, 16);
     byteDigest = mix(byteDigest, sum);
     try {
-      byte[] text = Files.isRegularFile(file) ? Files.readAllBytes(file) : new byte[0];
+      byte[] text = Files.isRegularFile(file) ? LimitedFile.read(file) : new byte[0];
       if (StateFileChecksum.of(text).equals(checksum)) {
         lastModifiedMillis =
             Math.max(lastModifiedMillis, Files.getLastModifiedTime(file).toMillis());

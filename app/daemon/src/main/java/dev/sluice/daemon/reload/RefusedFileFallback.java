@@ -20,7 +20,8 @@ import java.util.Optional;
  *
  * <p>The last accepted revision starts instead if the daemon has refused exactly these files for
  * their errors, and would still refuse them. Refusals are recorded only in a cluster; other files
- * start as they do in keepalived.
+ * start as they do in keepalived. Files above a limit need no recorded refusal, because they cannot
+ * be read completely.
  */
 final class RefusedFileFallback {
   private static final System.Logger LOG = System.getLogger(RefusedFileFallback.class.getName());
@@ -32,10 +33,13 @@ final class RefusedFileFallback {
       RunOptions options, DaemonNamespace namespace, LoadResult file) {
     LoadResult installed = StoredAccessLists.addTo(options, file);
     Path main = Objects.requireNonNull(options.configFile());
+    Optional<LoadResult> withinLimits = acceptedInsteadOfOversized(options, main, installed);
     LoadResult accepted =
-        new AcceptedConfigStore(options.runtimeDir())
-            .activeInsteadOf(AcceptedConfigRecorder.checksums(installed, main))
-            .flatMap(files -> load(options, main, files))
+        withinLimits
+            .or(() ->
+                new AcceptedConfigStore(options.runtimeDir())
+                    .activeInsteadOf(AcceptedConfigRecorder.checksums(installed, main))
+                    .flatMap(files -> load(options, main, files)))
             .filter(loaded -> canStart(loaded) && namespace.refusal(loaded.configuration()) == null)
             .map(loaded -> StoredAccessLists.addTo(options, loaded))
             .orElse(null);
@@ -55,7 +59,19 @@ final class RefusedFileFallback {
             accepted,
             errors.prefixed(
                 main
-                    + " was refused before this start, so the last accepted configuration is active instead: "));
+                    + (withinLimits.isPresent()
+                        ? " exceeds a limit"
+                        : " was refused before this start")
+                    + ", so the last accepted configuration is active instead: "));
+  }
+
+  /** Returns a cluster's last accepted configuration, if only the installed one exceeds a limit. */
+  private static Optional<LoadResult> acceptedInsteadOfOversized(
+      RunOptions options, Path main, LoadResult installed) {
+    return installed
+        .exceededLimit()
+        .flatMap(_ -> readAccepted(options, main))
+        .filter(last -> last.configuration().cluster() != null && last.exceededLimit().isEmpty());
   }
 
   /** A director's address may still be missing at boot, and the daemon waits for it. */

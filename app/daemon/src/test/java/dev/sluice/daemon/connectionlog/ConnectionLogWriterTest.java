@@ -206,6 +206,28 @@ class ConnectionLogWriterTest {
     }
   }
 
+  @Test
+  void theLogPausesAtTheReserveAndCountsTheLostLines() throws IOException, InterruptedException {
+    Assumptions.assumeTrue(
+        run("mount", "-t", "tmpfs", "-o", "size=10m", "tmpfs", folder.toString()), "needs root");
+    try {
+      logTo(folder.resolve("log"));
+      Path other = Files.write(folder.resolve("other"), new byte[9_800 << 10]);
+      connect(0, 7);
+      writer.writePending();
+      assertThat(folder.resolve("log")).isEmptyFile();
+      assertThat(writer.unwritten).hasValue(7);
+      assertThat(writer.problems().getFirst().summary())
+          .contains("has lost 7 lines", "less than 0.5 MB");
+      Files.delete(other);
+      connect(0, 1);
+      writer.writePending();
+      assertThat(writer.written).hasValue(1);
+    } finally {
+      assertThat(run("umount", folder.toString())).isTrue();
+    }
+  }
+
   private static boolean run(String... command) throws IOException, InterruptedException {
     return new ProcessBuilder(command).start().waitFor() == 0;
   }

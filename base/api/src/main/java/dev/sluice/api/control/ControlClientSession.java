@@ -6,6 +6,7 @@ import dev.sluice.api.request.DaemonApi;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.request.RequestLine;
 import dev.sluice.api.request.UnknownRequestException;
+import dev.sluice.linux.HeapLimit;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -17,6 +18,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +34,15 @@ final class ControlClientSession {
   private static final System.Logger LOG = System.getLogger(ControlClientSession.class.getName());
   private static final AtomicBoolean STALLED_READER_LOGGED = new AtomicBoolean();
   private static final int BUFFER_BYTES = 64 << 10;
+
+  /** A request of this length is always read, so that large ones cannot lock an operator out. */
+  private static final int SHORT_REQUEST_CHARS = 64 << 10;
+
+  /** The characters beyond that length which all sessions hold together. */
+  private static final AtomicLong HELD_CHARS = new AtomicLong();
+
+  /** This session's part of {@link #HELD_CHARS}. */
+  private long heldChars;
 
   private final SocketChannel client;
   private final DaemonApi daemon;
@@ -87,6 +98,7 @@ final class ControlClientSession {
         }
         enterPhase(Turn.OURS);
         handleRequest(line, out);
+        release();
         enterPhase(Turn.ASK);
         line = readLine(in, out);
       }
@@ -99,19 +111,29 @@ final class ControlClientSession {
       LOG.log(System.Logger.Level.DEBUG, "a control client left: {0}", e.getMessage());
     } catch (Error e) {
       LOG.log(System.Logger.Level.ERROR, "a control client was left without an answer", e);
+    } finally {
+      release();
     }
+  }
+
+  private void release() {
+    HELD_CHARS.addAndGet(-heldChars);
+    heldChars = 0;
   }
 
   /**
    * Reads the next request. Returns null at the end of the stream, or after responding with an
-   * error to a line that is not UTF-8.
+   * error to a line that is too long or not UTF-8.
    */
-  private static @Nullable String readLine(BufferedReader in, ResponseOutput out)
-      throws IOException {
+  private @Nullable String readLine(BufferedReader in, ResponseOutput out) throws IOException {
     try {
       return in.readLine();
     } catch (CharacterCodingException _) {
       out.fail("not a request: it is not encoded in UTF-8; this connection has ended");
+      return null;
+    } catch (TooLongException e) {
+      release();
+      out.fail(e.getMessage() + "; this connection has ended");
       return null;
     }
   }
@@ -269,7 +291,17 @@ final class ControlClientSession {
     }
   }
 
-  /** Fails the connection when a line exceeds the maximum request length. */
+  private static final class TooLongException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    TooLongException(String reason) {
+      super(reason);
+    }
+  }
+
+  /**
+   * Fails the connection when a line is too long, alone or together with those of other clients.
+   */
   private final class LineLengthLimiter extends Reader {
     private final Reader in;
     private int sinceNewline;
@@ -285,7 +317,16 @@ final class ControlClientSession {
         sinceNewline = buffer[i] == '\n' ? 0 : sinceNewline + 1;
       }
       if (sinceNewline > maxRequestChars) {
-        throw new IOException("request longer than " + maxRequestChars + " characters");
+        throw new TooLongException("a request may have at most " + maxRequestChars + " characters");
+      }
+      long more = sinceNewline - SHORT_REQUEST_CHARS - heldChars;
+      if (more > 0) {
+        heldChars += more;
+        HeapLimit heap = HeapLimit.OF_PROCESS;
+        if (HELD_CHARS.addAndGet(more) > heap.inputBytes()) {
+          throw new TooLongException(
+              "the requests that are arriving do not fit into " + heap.describe());
+        }
       }
       return n;
     }

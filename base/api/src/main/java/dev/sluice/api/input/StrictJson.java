@@ -25,9 +25,21 @@ final class StrictJson {
   /** The maximum nesting depth. The deepest valid request has five levels. */
   private static final int MAX_DEPTH = 32;
 
+  /**
+   * A value of two characters can take 50 bytes in the heap, so the length is no sufficient limit.
+   */
+  private static final int MAX_TOKENS = 1_000_000;
+
+  /** Longer texts are parsed one at a time, so that many clients together cannot fill the heap. */
+  private static final int SHORT_TEXT_CHARS = 64 << 10;
+
   private static final JsonFactory FACTORY =
       JsonFactory.builder()
-          .streamReadConstraints(StreamReadConstraints.builder().maxNumberLength(64).build())
+          .streamReadConstraints(
+              StreamReadConstraints.builder()
+                  .maxNumberLength(64)
+                  .maxTokenCount(2L * MAX_TOKENS)
+                  .build())
           // Otherwise the field names of all clients' requests would accumulate in one shared
           // table.
           .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
@@ -41,6 +53,15 @@ final class StrictJson {
    * @throws IllegalArgumentException if the text is not valid JSON; the message gives the position
    */
   static @Nullable Object parse(String text) {
+    if (text.length() <= SHORT_TEXT_CHARS) {
+      return parseNow(text);
+    }
+    synchronized (FACTORY) {
+      return parseNow(text);
+    }
+  }
+
+  private static @Nullable Object parseNow(String text) {
     try (JsonParser parser = FACTORY.createParser(ObjectReadContext.empty(), text)) {
       try {
         Object value = value(parser, parser.nextToken(), 0);
@@ -58,6 +79,9 @@ final class StrictJson {
   private static @Nullable Object value(JsonParser parser, @Nullable JsonToken token, int depth) {
     if (depth > MAX_DEPTH) {
       throw error(parser, "nested more than " + MAX_DEPTH + " levels deep");
+    }
+    if (parser.currentTokenCount() > MAX_TOKENS) {
+      throw error(parser, "more than " + MAX_TOKENS + " names, values and brackets");
     }
     return switch (token) {
       case START_OBJECT -> object(parser, depth);

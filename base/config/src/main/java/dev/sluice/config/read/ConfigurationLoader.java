@@ -24,6 +24,7 @@ import dev.sluice.config.read.script.ScriptValidator;
 import dev.sluice.config.read.service.IpvsLint;
 import dev.sluice.config.read.service.LocalAddressGroup;
 import dev.sluice.config.read.service.ParsedServiceCache;
+import dev.sluice.config.read.service.ServiceBudget;
 import dev.sluice.config.read.service.ServiceGroupBuilder;
 import dev.sluice.config.read.service.ServiceLint;
 import dev.sluice.config.read.service.SiteLint;
@@ -94,6 +95,11 @@ public final class ConfigurationLoader {
     if (!unchanged.hasSameDefaults(config)) {
       return null;
     }
+    if (config.cluster == null) {
+      // keepalived could run this file too, but would misread it.
+      context.diagnostics().escalate("saved-as");
+    }
+    ServiceBudget.dropOversizedGroups(config, context);
     ScriptValidator scripts =
         new ScriptValidator(context.environment(), context.diagnostics(), config.global);
     VrrpConfigResolver vrrp = new VrrpConfigResolver(config, context, scripts);

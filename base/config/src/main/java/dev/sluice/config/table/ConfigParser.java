@@ -586,7 +586,7 @@ public final class ConfigParser {
           "the lines that follow are read as its content",
           "write '{' at the end of this line");
     }
-    reader.expanded().opened(child);
+    context.opened(child, depth);
     ParsedBlockCache<C> blocks = opened ? unchanged(sub.block()) : null;
     Location begin = blocks == null ? null : reader.location();
     if (blocks == null || begin == null || blocks.restore(child, begin)) {

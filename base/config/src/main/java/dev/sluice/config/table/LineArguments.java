@@ -34,6 +34,8 @@ public final class LineArguments {
     this.fallback = fallback;
     this.tokens = tokens;
     this.next = first;
+    // Every line whose values are stored passes through here.
+    context.budget().chargeLine(tokens.size(), /* ofList= */ first == 0);
   }
 
   public ParseContext context() {

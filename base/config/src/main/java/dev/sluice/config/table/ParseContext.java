@@ -5,6 +5,7 @@ import dev.sluice.config.Iproute2Directories;
 import dev.sluice.config.SourcePosition;
 import dev.sluice.config.text.ConfigPreprocessor;
 import dev.sluice.config.text.DiagnosticCollector;
+import dev.sluice.config.text.ReadBudget;
 import dev.sluice.config.text.TextSpan;
 import java.net.InetAddress;
 import java.util.Collections;
@@ -29,6 +30,7 @@ public final class ParseContext {
   private final ConfigEnvironment environment;
   private final DiagnosticCollector diagnostics;
   private final ConfigPreprocessor reader;
+  private final ReadBudget budget;
   private final Set<String> interfaces;
   private final Map<String, SourcePosition> positions = new LinkedHashMap<>();
   private final Set<String> reportedNoEffect = new HashSet<>();
@@ -55,11 +57,13 @@ public final class ParseContext {
       ConfigEnvironment environment,
       DiagnosticCollector diagnostics,
       ConfigPreprocessor reader,
+      ReadBudget budget,
       Set<String> interfaces) {
     this.interfaces = interfaces;
     this.environment = environment;
     this.diagnostics = diagnostics;
     this.reader = reader;
+    this.budget = budget;
   }
 
   public ConfigEnvironment environment() {
@@ -94,6 +98,16 @@ public final class ParseContext {
 
   public ConfigPreprocessor reader() {
     return reader;
+  }
+
+  public ReadBudget budget() {
+    return budget;
+  }
+
+  /** Records that the last line was the opening brace of this builder's block. */
+  void opened(Object builder, int depth) {
+    budget.chargeBlock(depth);
+    reader.expanded().opened(builder);
   }
 
   /**

@@ -25,6 +25,7 @@ public final class ConfigPreprocessor {
   private final StringPool pool = new StringPool();
   private final ConfigTranscript transcript = new ConfigTranscript();
   private final ConfigEnvironment environment;
+  private final ReadBudget budget;
   private final DiagnosticCollector diagnostics;
   private final ConditionalId id;
   private final OtherSiteLineFilter otherSites;
@@ -60,6 +61,8 @@ public final class ConfigPreprocessor {
 
   /** A source of lines: a file, a multi-line variable or a generator. */
   private sealed interface Frame {
+    SourceFileCursor source();
+
     record File(SourceFileCursor source) implements Frame {}
 
     record Lines(Deque<TracedText> lines, SourceFileCursor source) implements Frame {}
@@ -72,13 +75,16 @@ public final class ConfigPreprocessor {
 
   private record PendingDefinition(String name, List<TracedText> lines) {}
 
-  public ConfigPreprocessor(ConfigEnvironment environment, DiagnosticCollector diagnostics) {
+  public ConfigPreprocessor(
+      ConfigEnvironment environment, DiagnosticCollector diagnostics, ReadBudget budget) {
     this.environment = environment;
+    this.budget = budget;
+    budget.follow(() -> currentSource);
     this.diagnostics = diagnostics;
     this.id = new ConditionalId(environment.configId());
     this.otherSites = new OtherSiteLineFilter(id, diagnostics);
     this.definitions = new ConfigVariables(environment, id, diagnostics);
-    this.files = new SourceFileOpener(pool, diagnostics);
+    this.files = new SourceFileOpener(pool, diagnostics, budget);
     this.comments = new CommentStripper(pool, diagnostics);
   }
 
@@ -326,26 +332,19 @@ public final class ConfigPreprocessor {
         continueDefinition(line);
         continue;
       }
-      currentSource = sourceOf(frame);
+      currentSource = frame.source();
       long before = interpreted;
       TracedText ready = line.isEmpty() ? null : preprocess(line, currentSource);
       if (frame instanceof Frame.File && interpreted == before) {
         transcript.addFrom(currentSource);
       } else if (ready != null) {
+        budget.chargeCopy(ready);
         transcript.add(ready.text());
       }
       if (ready != null) {
         return ready;
       }
     }
-  }
-
-  private static SourceFileCursor sourceOf(Frame frame) {
-    return switch (frame) {
-      case Frame.File(SourceFileCursor source) -> source;
-      case Frame.Lines(Deque<TracedText> _, SourceFileCursor source) -> source;
-      case Frame.Iterations(LineGenerator _, SourceFileCursor source) -> source;
-    };
   }
 
   private @Nullable TracedText nextRawLine(Frame frame) {
@@ -359,17 +358,12 @@ public final class ConfigPreprocessor {
         boolean continued =
             comments.continues()
                 && (pending != null || ConfigVariables.definedNameLength(line.text()) > 0);
-        yield continued ? appendBackslash(line) : line;
+        yield continued ? line.withBackslash() : line;
       }
       case Frame.Lines(Deque<TracedText> lines, SourceFileCursor _) -> generated(lines.poll());
       case Frame.Iterations(LineGenerator generator, SourceFileCursor _) ->
           generated(generator.next(definitions));
     };
-  }
-
-  private static TracedText appendBackslash(TracedText line) {
-    TextOrigin end = line.originAt(line.length());
-    return new TracedText.Builder().append(line).append(TracedText.literal("\\", end)).build(end);
   }
 
   private @Nullable TracedText generated(@Nullable TracedText line) {
@@ -407,6 +401,7 @@ public final class ConfigPreprocessor {
     boolean more = text.endsWith("\\");
     TracedText content = more ? line.substring(0, text.length() - 1).strip() : line;
     if (!content.isEmpty()) {
+      budget.chargeCopy(content);
       open.lines().add(content);
     }
     if (!more || open.lines().size() > ExpansionLimits.MAX_LINES_PER_GENERATOR) {
@@ -536,6 +531,7 @@ public final class ConfigPreprocessor {
   private void define(TracedText line, int nameLength) {
     String name = line.text().substring(1, 1 + nameLength);
     TracedText value = line.substring(nameLength + 2).strip();
+    budget.chargeCopy(line);
     if (value.text().endsWith("\\")) {
       List<TracedText> lines = new ArrayList<>();
       TracedText first = value.substring(0, value.length() - 1).strip();

@@ -3,6 +3,7 @@ package dev.sluice.config.text;
 import dev.sluice.config.Diagnostic;
 import dev.sluice.config.Diagnostic.Note;
 import dev.sluice.config.Diagnostic.Severity;
+import dev.sluice.config.LoadResult;
 import dev.sluice.config.LoadVerdict;
 import dev.sluice.config.SourcePosition;
 import dev.sluice.config.model.script.Secrecy;
@@ -48,12 +49,16 @@ public final class DiagnosticCollector {
     MISSING_PARAMETER
   }
 
+  /** A binary file or a log may have a stray character in each of millions of lines. */
+  private static final int MAX_STRAY_LINES = 100_000;
+
   private final List<Diagnostic> list = new ArrayList<>();
   private final EnumSet<Effect> effects = EnumSet.noneOf(Effect.class);
   private final Set<String> seen = new HashSet<>();
   private long dropped;
   private Severity worstDropped = Severity.INFO;
   private boolean quiet;
+  private boolean limitReported;
   private long remarkCount;
   private final Map<String, StrayCharacterReport> strays = new HashMap<>();
   private final Map<StrayCharacterReport, Integer> strayIndexes = new HashMap<>();
@@ -166,6 +171,9 @@ public final class DiagnosticCollector {
    */
   void stray(StrayCharacters found, TextSpan at) {
     remarkCount++;
+    if (strayLines.size() >= MAX_STRAY_LINES || strays.size() >= ExpansionLimits.MAX_DIAGNOSTICS) {
+      return;
+    }
     Line line = Line.of(at.line().originAt(at.from()));
     String text = at.line().text().substring(at.from(), at.to());
     boolean name = found == StrayCharacters.UNDEFINED;
@@ -257,6 +265,16 @@ public final class DiagnosticCollector {
     return includeFaults;
   }
 
+  /** Turns the warnings with this code into errors. */
+  public void escalate(String code) {
+    for (int i = 0; i < list.size(); i++) {
+      if (list.get(i).code().equals(code)) {
+        effects.add(Effect.ERROR);
+        list.set(i, list.get(i).asError());
+      }
+    }
+  }
+
   /** Runs an action, and records the subject of the diagnostics that it reports. */
   public void about(String subject, Runnable report) {
     int before = list.size();
@@ -288,19 +306,19 @@ public final class DiagnosticCollector {
     remarkCount++;
     effects.add(effect);
     boolean fault = severity.compareTo(Severity.ERROR) >= 0 || code.startsWith("include-");
-    if (fault
-        && at != null
-        && !code.equals("saved-as")
-        && blockFaults.size() < ExpansionLimits.MAX_DIAGNOSTICS) {
+    if (fault && at != null && blockFaults.size() < ExpansionLimits.MAX_DIAGNOSTICS) {
       blockFaults.add(new LineFault(code, at, message));
       if (code.startsWith("include-") && includeFaults.size() < ExpansionLimits.MAX_DIAGNOSTICS) {
         includeFaults.add(blockFaults.getLast());
       }
     }
-    if (quiet || causedByStray(severity, effect, code, at, consequence)) {
+    // A reload is refused for a limit, so other errors must not hide the first one.
+    boolean essential = !limitReported && LoadResult.LIMIT_CODES.contains(code);
+    limitReported |= essential;
+    if (!essential && (quiet || causedByStray(severity, effect, code, at, consequence))) {
       return;
     }
-    if (list.size() >= maxMessages(severity)) {
+    if (!essential && list.size() >= maxMessages(severity)) {
       dropped++;
       worstDropped = severity.compareTo(worstDropped) > 0 ? severity : worstDropped;
       return;

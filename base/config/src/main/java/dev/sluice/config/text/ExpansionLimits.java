@@ -3,7 +3,7 @@ package dev.sluice.config.text;
 /**
  * Limits on the size of a configuration and on its expansion. They make a recursive include, a
  * self-doubling variable or a sequence up to 10^12 end in one clear error instead of exhausting
- * memory.
+ * memory. {@link ReadBudget} adds the limit of the heap, and docs/reference/limits.md lists both.
  */
 public final class ExpansionLimits {
   private ExpansionLimits() {}
@@ -34,6 +34,9 @@ public final class ExpansionLimits {
 
   /** The maximum number of files in one configuration. */
   public static final int MAX_FILES = 10_000;
+
+  /** The maximum number of alternatives that the braces of one include may stand for. */
+  public static final int MAX_ALTERNATIVES = 1_000;
 
   /** The maximum size of one file. */
   public static final long MAX_FILE_BYTES = 64L << 20;

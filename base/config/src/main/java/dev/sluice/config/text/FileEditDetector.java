@@ -133,9 +133,12 @@ public final class FileEditDetector {
 
   /**
    * Returns the file's length in the upper 32 bits and its CRC-32C in the lower ones, or null if it
-   * cannot be read.
+   * cannot be read or is too large to be a part of a configuration.
    */
   private static @Nullable Long checksum(Path path) {
+    if (path.toFile().length() > ExpansionLimits.MAX_FILE_BYTES) {
+      return null;
+    }
     try (var in = new CheckedInputStream(Files.newInputStream(path), new CRC32C())) {
       return in.transferTo(OutputStream.nullOutputStream()) << 32 | in.getChecksum().getValue();
     } catch (IOException _) {

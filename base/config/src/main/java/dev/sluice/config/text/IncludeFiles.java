@@ -1,6 +1,7 @@
 package dev.sluice.config.text;
 
 import dev.sluice.config.DecodedFileText;
+import dev.sluice.linux.LimitedFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -63,8 +64,8 @@ final class IncludeFiles {
                   /* wildcardMatch= */ true,
                   /* braceMatch= */ true));
 
-  private static final int MAX_MATCHES = 10_000;
-  private static final int MAX_ALTERNATIVES = 1_000;
+  /** More matches would exceed the limit on files anyway. */
+  private static final int MAX_MATCHES = ExpansionLimits.MAX_FILES + 1;
 
   private IncludeFiles() {}
 
@@ -78,12 +79,15 @@ final class IncludeFiles {
 
   /**
    * Expands braces, which may be nested. For example, {@code a{b,c}d} yields {@code abd} and {@code
-   * acd}.
+   * acd}. Returns null if there are too many alternatives.
    */
-  static List<String> alternatives(String pattern) {
+  static @Nullable List<String> alternatives(String pattern) {
     List<String> done = new ArrayList<>();
     List<String> todo = new ArrayList<>(List.of(pattern));
-    while (!todo.isEmpty() && done.size() + todo.size() < MAX_ALTERNATIVES) {
+    while (!todo.isEmpty()) {
+      if (done.size() + todo.size() > ExpansionLimits.MAX_ALTERNATIVES) {
+        return null;
+      }
       String next = todo.remove(todo.size() - 1);
       int open = next.indexOf('{');
       int close = open < 0 ? -1 : matchingBrace(next, open);
@@ -222,12 +226,14 @@ final class IncludeFiles {
 
   /** The content of a file, or the reason why it cannot be read. */
   sealed interface Content {
-    record Text(DecodedFileText saved, long bytes) implements Content {}
+    record Text(DecodedFileText saved) implements Content {}
 
     record Unreadable(String reason) implements Content {}
+
+    record TooLarge() implements Content {}
   }
 
-  static Content read(Path file, boolean mayBeExecutable) {
+  static Content read(Path file, boolean mayBeExecutable, long maxBytes) {
     try {
       if (!Files.exists(file)) {
         return new Content.Unreadable("there is no such file");
@@ -238,22 +244,15 @@ final class IncludeFiles {
       if (!Files.isRegularFile(file) && !mayBeExecutable) {
         return new Content.Unreadable("it is not a regular file");
       }
+      if (Files.size(file) > maxBytes) {
+        return new Content.TooLarge();
+      }
       if (!mayBeExecutable && executable(file)) {
         return new Content.Unreadable("it is executable, and a configuration must not be");
       }
-      if (Files.size(file) > ExpansionLimits.MAX_FILE_BYTES) {
-        return new Content.Unreadable(
-            "it is larger than " + (ExpansionLimits.MAX_FILE_BYTES >> 20) + " MB");
-      }
-      byte[] bytes;
-      try (var in = Files.newInputStream(file)) {
-        bytes = in.readNBytes((int) ExpansionLimits.MAX_FILE_BYTES + 1);
-      }
-      if (bytes.length > ExpansionLimits.MAX_FILE_BYTES) {
-        return new Content.Unreadable(
-            "it is larger than " + (ExpansionLimits.MAX_FILE_BYTES >> 20) + " MB");
-      }
-      return new Content.Text(DecodedFileText.of(bytes), bytes.length);
+      return new Content.Text(DecodedFileText.of(LimitedFile.read(file, maxBytes)));
+    } catch (LimitedFile.TooLargeException _) {
+      return new Content.TooLarge();
     } catch (IOException | SecurityException e) {
       String reason =
           e instanceof java.nio.file.AccessDeniedException ? "permission denied" : e.getMessage();

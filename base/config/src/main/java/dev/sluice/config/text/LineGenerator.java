@@ -158,10 +158,13 @@ final class LineGenerator {
       return malformed(line, diagnostics, "~SEQx counts positive numbers only");
     }
     if (Math.abs(end - start) / Math.abs(step) >= ExpansionLimits.MAX_LINES_PER_GENERATOR) {
-      return malformed(
-          line,
-          diagnostics,
-          "it would repeat more than " + ExpansionLimits.MAX_LINES_PER_GENERATOR + " times");
+      diagnostics.error(
+          TextSpan.all(line),
+          "too-many-lines",
+          "this ~SEQ would repeat more than " + ExpansionLimits.MAX_LINES_PER_GENERATOR + " times",
+          "the line is ignored",
+          "correct its end: ~SEQ(var, [start, [step,]] end) text");
+      return null;
     }
     return new LineGenerator(List.of(variable), null, line, text, hex, start, step, end);
   }

@@ -22,6 +22,9 @@ public final class SourceFileCursor {
   private int previousEnd;
   private int currentEnd;
 
+  /** What {@link ReadBudget} has charged to this file. */
+  long heapBytes;
+
   /**
    * Creates a cursor before the first line.
    *

@@ -2,6 +2,7 @@ package dev.sluice.config.text;
 
 import dev.sluice.config.DecodedFileText;
 import dev.sluice.config.Diagnostic.Severity;
+import dev.sluice.config.LoadResult;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,6 +18,7 @@ final class SourceFileOpener {
   private static final String CIRCULAR_INCLUDE_REMEDY = "remove the circular include";
 
   private final StringPool pool;
+  private final ReadBudget budget;
   private final DiagnosticCollector diagnostics;
   private IncludeFiles.Strictness plainInclude = IncludeFiles.Strictness.NONE;
   private final FileEditDetector read = new FileEditDetector();
@@ -28,7 +30,8 @@ final class SourceFileOpener {
    */
   private @Nullable Path root;
 
-  SourceFileOpener(StringPool pool, DiagnosticCollector diagnostics) {
+  SourceFileOpener(StringPool pool, DiagnosticCollector diagnostics, ReadBudget budget) {
+    this.budget = budget;
     this.pool = pool;
     this.diagnostics = diagnostics;
   }
@@ -89,11 +92,18 @@ final class SourceFileOpener {
    *     itself
    */
   @Nullable SourceFileCursor openMain(Path file, String name, Path targetPath) {
-    read.opening(file);
-    if (files == 0) {
-      read.fingerprint(targetPath, file);
-    }
-    return switch (IncludeFiles.read(file, true)) {
+    return switch (read(file, files == 0 ? targetPath : null, file, /* isMain= */ true)) {
+      case IncludeFiles.Content.TooLarge _ -> {
+        diagnostics.add(
+            Severity.FATAL,
+            DiagnosticCollector.Effect.NO_CONFIGURATION,
+            LoadResult.TOO_LARGE,
+            null,
+            "cannot read " + name + ": " + sizeFault(file),
+            "there is no configuration",
+            "check that it is the right file");
+        yield null;
+      }
       case IncludeFiles.Content.Unreadable(String reason) -> {
         diagnostics.add(
             Severity.FATAL,
@@ -107,10 +117,48 @@ final class SourceFileOpener {
       }
       case IncludeFiles.Content.Text text -> {
         files++;
-        totalBytes += text.bytes();
         yield source(name, targetPath, text.saved(), real(file), null, null);
       }
     };
+  }
+
+  /**
+   * Reads a file if it is within the limits. Only then does it get a checksum, because the users of
+   * the checksums read those files again.
+   *
+   * @param checksumName the name under which the checksum is recorded, or null for none
+   */
+  private IncludeFiles.Content read(
+      Path file, @Nullable Path checksumName, Path content, boolean isMain) {
+    read.opening(file);
+    long room = Math.min(ExpansionLimits.MAX_TOTAL_BYTES, budget.heap().inputBytes()) - totalBytes;
+    var result = IncludeFiles.read(content, isMain, Math.min(ExpansionLimits.MAX_FILE_BYTES, room));
+    if (!(result instanceof IncludeFiles.Content.TooLarge)) {
+      totalBytes += content.toFile().length();
+      if (checksumName != null) {
+        read.fingerprint(checksumName, content);
+      }
+    }
+    return result;
+  }
+
+  /** Names the limit that a file exceeds. A fixed limit comes first, since no memory lifts it. */
+  private String sizeFault(Path content) {
+    long size = content.toFile().length();
+    // A pipe has no size.
+    long fileLimit = Math.min(ExpansionLimits.MAX_FILE_BYTES, budget.heap().inputBytes());
+    if (size == 0) {
+      return "it is larger than " + (fileLimit >> 20) + " MB";
+    }
+    String fact = "it has %.1f MB, and ".formatted(size / (double) (1 << 20));
+    if (size > ExpansionLimits.MAX_FILE_BYTES) {
+      return fact + "a file may have " + (ExpansionLimits.MAX_FILE_BYTES >> 20) + " MB";
+    }
+    return totalBytes + size > ExpansionLimits.MAX_TOTAL_BYTES
+        ? fact + "all files together may have " + (ExpansionLimits.MAX_TOTAL_BYTES >> 20) + " MB"
+        : fact
+            + "%s holds %d MB of files"
+                .formatted(budget.heap().describe(), budget.heap().inputBytes() >> 20);
   }
 
   private SourceFileCursor source(
@@ -123,19 +171,20 @@ final class SourceFileOpener {
     Path directory = targetPath.toAbsolutePath().getParent();
     var source =
         new SourceFileCursor(name, saved.text(), directory, real, includer, includedFrom, pool);
+    budget.chargeText(source);
     reportEncoding(source, saved);
     return source;
   }
 
   /**
    * Reports a file with a byte order mark, a wide encoding or CR line endings. sluice reads such a
-   * file but keepalived does not, so it counts as an error.
+   * file but keepalived does not, so the warning becomes an error if there is no cluster block.
    */
   private void reportEncoding(SourceFileCursor source, DecodedFileText saved) {
     if (saved.plain()) {
       return;
     }
-    diagnostics.error(
+    diagnostics.lint(
         TextSpan.all(
             TracedText.literal("", new TextOrigin(source, source.lineAt(0), 1, 1, 0, null))),
         "saved-as",
@@ -185,7 +234,18 @@ final class SourceFileOpener {
     List<SourceFileCursor> found = new ArrayList<>();
     boolean missed = false;
     boolean matched = false;
-    for (String alternative : IncludeFiles.alternatives(pattern.text())) {
+    List<String> alternatives = IncludeFiles.alternatives(pattern.text());
+    if (alternatives == null) {
+      String message =
+          "the braces stand for more than " + ExpansionLimits.MAX_ALTERNATIVES + " names";
+      reportLimit(pattern, strictness.readable(), message, "use a wildcard");
+      return found;
+    }
+    for (String alternative : alternatives) {
+      if (files > ExpansionLimits.MAX_FILES) {
+        return found; // This has been reported, and a search may take long.
+      }
+      budget.chargeCopy(line);
       List<Path> matches = matches(includer.directory(), alternative);
       read.matched(includer.directory(), alternative, matches);
       missed |= matches.isEmpty();
@@ -232,23 +292,41 @@ final class SourceFileOpener {
       Path file, ConfigToken pattern, boolean mustBeReadable, SourceFileCursor includer) {
     Path real = real(contentPath(file));
     if (real != null && includer.isInside(real)) {
-      refuse(
-          pattern, file + " would include itself", "it is not read again", CIRCULAR_INCLUDE_REMEDY);
+      diagnostics.error(
+          pattern.at(),
+          "include",
+          file + " would include itself",
+          "it is not read again",
+          CIRCULAR_INCLUDE_REMEDY);
       return null;
     }
     if (includer.depth() >= ExpansionLimits.MAX_INCLUDE_DEPTH) {
-      String message = "too many files include one another (" + file + ")";
-      refuse(pattern, message, "it is not read", CIRCULAR_INCLUDE_REMEDY);
+      String message =
+          "includes are nested more than " + ExpansionLimits.MAX_INCLUDE_DEPTH + " deep at " + file;
+      reportLimit(pattern, mustBeReadable, message, "include it from a file further up");
       return null;
     }
     if (++files > ExpansionLimits.MAX_FILES) {
-      String message = "there are more than " + ExpansionLimits.MAX_FILES + " files";
-      refuse(pattern, message, file + " is not read", "put some of them together");
+      String message = "there are more than " + ExpansionLimits.MAX_FILES + " files at " + file;
+      reportLimit(pattern, mustBeReadable, message, "put some of them together");
       return null;
     }
-    read.opening(file);
-    read.fingerprint(file, contentPath(file));
-    return switch (IncludeFiles.read(contentPath(file), false)) {
+    if (budget.skips(file.toString())) {
+      read.opening(file);
+      String message = "cannot include " + file + ": " + budget.doesNotFit("what it defines");
+      reportLimit(pattern, mustBeReadable, message, ReadBudget.REMEDY);
+      return null;
+    }
+    return switch (read(file, file, contentPath(file), /* isMain= */ false)) {
+      case IncludeFiles.Content.TooLarge _ -> {
+        String message = "cannot include " + file + ": " + sizeFault(contentPath(file));
+        reportLimit(
+            pattern,
+            mustBeReadable,
+            message,
+            "move it away, or narrow the pattern, as in conf.d/*.conf");
+        yield null;
+      }
       case IncludeFiles.Content.Unreadable(String reason) -> {
         reportFailure(
             mustBeReadable,
@@ -260,12 +338,7 @@ final class SourceFileOpener {
         yield null;
       }
       case IncludeFiles.Content.Text text -> {
-        totalBytes += text.bytes();
-        if (totalBytes > ExpansionLimits.MAX_TOTAL_BYTES) {
-          refuse(pattern, "the files together are too large", file + " is not read", "");
-          yield null;
-        }
-        if (text.bytes() == 0) {
+        if (text.saved().text().isEmpty()) {
           diagnostics.lint(
               pattern.at(), "include-empty", file + " is empty", "nothing is included", "");
         }
@@ -301,7 +374,14 @@ final class SourceFileOpener {
         remedy);
   }
 
-  private void refuse(ConfigToken pattern, String message, String consequence, String remedy) {
-    diagnostics.error(pattern.at(), "include", message, consequence, remedy);
+  /** Reports an include above a limit. A strict one rejects the whole configuration. */
+  private void reportLimit(ConfigToken pattern, boolean strict, String message, String remedy) {
+    String code = LoadResult.INCLUDE_TOO_LARGE;
+    if (strict) {
+      reportFailure(true, code, pattern, message, "", remedy);
+    } else {
+      String consequence = "a reload refuses the configuration, and a start skips the file";
+      diagnostics.error(pattern.at(), code, message, consequence, remedy);
+    }
   }
 }

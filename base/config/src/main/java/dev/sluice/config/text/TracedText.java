@@ -185,6 +185,12 @@ public final class TracedText {
     return substring(from, to);
   }
 
+  /** Returns this text followed by a backslash, which continues a definition. */
+  TracedText withBackslash() {
+    TextOrigin end = originAt(length);
+    return new Builder().append(this).append(literal("\\", end)).build(end);
+  }
+
   static boolean isBlank(char c) {
     return c == ' ' || c == '\t' || c == '\f' || c == '\u000b';
   }

@@ -3,14 +3,18 @@ package dev.sluice.config.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.linux.HeapLimit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Generators that a definition brings to the start of a line. */
 class LineGeneratorTest {
   private static List<String> lines(String text) {
-    var reader = new ConfigPreprocessor(ConfigEnvironment.ofThisHost(), new DiagnosticCollector());
+    var diagnostics = new DiagnosticCollector();
+    var budget = new ReadBudget(HeapLimit.OF_PROCESS, Set.of(), diagnostics);
+    var reader = new ConfigPreprocessor(ConfigEnvironment.ofThisHost(), diagnostics, budget);
     reader.open("x", text, null);
     var lines = new ArrayList<String>();
     for (TracedText line = reader.next(); line != null; line = reader.next()) {

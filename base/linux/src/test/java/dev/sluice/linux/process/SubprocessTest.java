@@ -9,6 +9,7 @@ import dev.sluice.linux.Capability;
 import dev.sluice.linux.Errno;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.UnixAccounts;
+import dev.sluice.linux.testing.CappedJvm;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -90,6 +91,18 @@ class SubprocessTest {
     assertThat(statusOf(process)).isZero();
     assertThat(process.output()).startsWith("…").endsWith("line 29999\n");
     assertThat(process.output()).hasSize(Subprocess.MAX_OUTPUT_BYTES + 1);
+  }
+
+  @Test
+  void outputLargerThanTheHeapChangesNoResult() throws Exception {
+    assertThat(CappedJvm.run(16, Flood.class)).isEqualToIgnoringNewLines("3");
+  }
+
+  static final class Flood {
+    public static void main(String[] arguments) throws Exception {
+      System.out.println(
+          statusOf(new SubprocessTest(true).shell("head -c 64000000 /dev/zero; exit 3")));
+    }
   }
 
   @Test

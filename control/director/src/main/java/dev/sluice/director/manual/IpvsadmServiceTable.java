@@ -7,6 +7,7 @@ import dev.sluice.api.ipvs.IpvsOutcome.Result;
 import dev.sluice.api.ipvs.IpvsRules.Rule;
 import dev.sluice.api.ipvs.IpvsServer;
 import dev.sluice.api.ipvs.IpvsService;
+import dev.sluice.config.model.service.ServiceMemory;
 import dev.sluice.lvs.scheduler.SchedulerKind;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -78,6 +79,12 @@ public final class IpvsadmServiceTable {
   /** Returns the services, the oldest first. */
   public List<Rule> rules() {
     return List.copyOf(rules.values());
+  }
+
+  /** Returns the estimated heap that these services need while they run. */
+  public long heapBytes() {
+    long servers = rules.values().stream().mapToLong(rule -> rule.servers().size()).sum();
+    return ServiceMemory.unchecked(rules.size(), servers);
   }
 
   /** Returns the service with this key. */

@@ -9,6 +9,7 @@ import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.Real;
 import dev.sluice.lvs.ServiceTable.RealKey;
 import dev.sluice.lvs.pool.ServicePool;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -43,9 +44,19 @@ public final class ServiceGroups {
         byPool.values().stream().flatMap(g -> g.members.stream()).collect(Collectors.toSet());
   }
 
-  private record Group(VirtualServer definition, List<VirtualServer.Key> members) {
-    Group {
-      members = List.copyOf(members);
+  private record Group(
+      VirtualServer definition,
+      List<VirtualServer.Key> members,
+      Map<InetAddress, List<RealServer>> serversByAddress) {
+    Group(VirtualServer definition, List<VirtualServer.Key> members) {
+      this(
+          definition,
+          List.copyOf(members),
+          definition.realServers().stream().collect(Collectors.groupingBy(RealServer::address)));
+    }
+
+    List<RealServer> serversAt(InetAddress address) {
+      return serversByAddress.getOrDefault(address, List.of());
     }
   }
 
@@ -168,8 +179,8 @@ public final class ServiceGroups {
     if (group == null) {
       return server;
     }
-    for (RealServer r : group.definition.realServers()) {
-      if (r.address().equals(server.address()) && (r.port() == 0 || r.port() == server.port())) {
+    for (RealServer r : group.serversAt(server.address())) {
+      if (r.port() == 0 || r.port() == server.port()) {
         return serverEndpoint(group, member, server, r.forwarding().method());
       }
     }
@@ -178,10 +189,7 @@ public final class ServiceGroups {
 
   private static RealKey serverEndpoint(
       Group group, VirtualServer.Key member, RealKey server, ForwardingMethod method) {
-    List<RealServer> configured =
-        group.definition.realServers().stream()
-            .filter(r -> r.address().equals(server.address()))
-            .toList();
+    List<RealServer> configured = group.serversAt(server.address());
     // A server that was added at runtime is not in the group's definition. With NAT it keeps its
     // port.
     boolean keepsPort =

@@ -8,8 +8,10 @@ import dev.sluice.config.model.global.GlobalDefs;
 import dev.sluice.config.model.script.ScriptUser;
 import dev.sluice.config.model.service.LvsSetting;
 import dev.sluice.config.model.service.SelectedService;
+import dev.sluice.config.model.service.ServiceMemory;
 import dev.sluice.config.model.service.SiteLayout;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.HeapLimit;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.MarkRule;
@@ -129,6 +131,17 @@ public record ServicePlan(
   /** Returns the services that use a pool: the entries of its group, or only the pool's own key. */
   public List<VirtualServer.Key> members(VirtualServer.Key pool) {
     return groups.members(pool);
+  }
+
+  /** Returns how much of the heap's share for services remains beside these services. */
+  public long spareBytes(HeapLimit heap) {
+    long spare = heap.serviceBytes();
+    for (var pool : pools.entrySet()) {
+      long further = members(pool.getKey()).size() - 1L;
+      spare -= ServiceMemory.of(pool.getValue());
+      spare -= ServiceMemory.unchecked(further, further * pool.getValue().realServers().size());
+    }
+    return spare;
   }
 
   /** Returns whether the clients of a pool come to one of these VIPs. */

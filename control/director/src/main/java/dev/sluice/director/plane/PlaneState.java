@@ -158,7 +158,7 @@ public final class PlaneState {
     }
     faults.retainAll(found);
     version++;
-    CapacityShortage added = shortage.newSince(before);
+    CapacityShortage added = shortage.newSince(before, names);
     changesAwaitingGrowth += added.growing() ? 1 : 0;
     return new ServiceTableApplyResult(input.refusal().sentence(), added, newlyUnsupported);
   }
@@ -357,14 +357,12 @@ public final class PlaneState {
    * Returns whether the data plane supported a service of the last table, and had capacity for it.
    */
   public boolean isLoaded(VirtualServer.Key service) {
-    return !unsupported.contains(service)
-        && (shortage.reasons().isEmpty() || !shortage.reasons().containsKey(service.toString()));
+    return !unsupported.contains(service) && !shortage.contains(service, null);
   }
 
   /** Returns whether the data plane had capacity for a server of the last table. */
   public boolean isLoaded(VirtualServer.Key service, RealKey server) {
-    return shortage.reasons().isEmpty()
-        || !shortage.reasons().containsKey(service + " -> " + server);
+    return !shortage.contains(service, server);
   }
 
   /**

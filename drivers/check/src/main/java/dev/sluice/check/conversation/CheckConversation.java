@@ -86,6 +86,11 @@ public interface CheckConversation {
     return 0;
   }
 
+  /** Returns how many bytes of the response are kept in the heap for a search. */
+  default long keptBytes() {
+    return 0;
+  }
+
   /** Returns the result, or null while the conversation is incomplete. */
   @Nullable ResponseEvaluation result();
 

@@ -213,6 +213,11 @@ public final class TlsConversation implements CheckConversation {
   }
 
   @Override
+  public long keptBytes() {
+    return inner.keptBytes();
+  }
+
+  @Override
   public boolean hasBackgroundWork() {
     return busy;
   }

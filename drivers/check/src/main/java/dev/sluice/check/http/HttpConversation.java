@@ -76,6 +76,11 @@ public final class HttpConversation implements CheckConversation {
     return response.bodyLength();
   }
 
+  @Override
+  public long keptBytes() {
+    return response.keptBytes();
+  }
+
   private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
   @Override

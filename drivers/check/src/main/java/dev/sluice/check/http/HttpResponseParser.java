@@ -194,6 +194,11 @@ public final class HttpResponseParser {
     return bodyLength;
   }
 
+  /** Returns about how many bytes the body matcher keeps. */
+  public long keptBytes() {
+    return match == null ? 0 : headLength + Math.min(bodyLength, BoundedBodyBuffer.MAX_BYTES);
+  }
+
   /** Returns the Content-Length, or -1 if there is none. */
   public long contentLength() {
     return contentLength;

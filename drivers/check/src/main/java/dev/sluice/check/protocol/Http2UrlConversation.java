@@ -102,6 +102,11 @@ public final class Http2UrlConversation extends Http2Conversation {
   }
 
   @Override
+  public long keptBytes() {
+    return response.keptBytes();
+  }
+
+  @Override
   public @Nullable ResponseEvaluation resultOnError() {
     return HttpResponseValidator.validateHead(url, response);
   }

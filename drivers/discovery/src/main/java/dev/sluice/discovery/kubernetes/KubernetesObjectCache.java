@@ -1,5 +1,7 @@
 package dev.sluice.discovery.kubernetes;
 
+import dev.sluice.linux.HeapLimit;
+import java.io.IOException;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -9,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +20,14 @@ import org.jspecify.annotations.Nullable;
  * is thread-safe.
  */
 public final class KubernetesObjectCache {
+  /**
+   * The heap for an object or an endpoint, which is held twice while a new connection lists all.
+   */
+  private static final int ENTRY_BYTES = 1_500;
+
   private final Runnable changed;
+  private final HeapLimit heap;
+  private long entries;
   private final Map<String, LoadBalancerService> services = new HashMap<>();
   private final Map<String, KubernetesNode> nodes = new TreeMap<>();
   private final Map<String, EndpointSlice> slices = new HashMap<>();
@@ -38,12 +48,14 @@ public final class KubernetesObjectCache {
    *
    * @param changed runs when the next {@link #snapshot} will differ
    */
-  public KubernetesObjectCache(Runnable changed) {
+  public KubernetesObjectCache(HeapLimit heap, Runnable changed) {
+    this.heap = heap;
     this.changed = changed;
   }
 
   /** Stores a Service. Null means that it was deleted, or is not of type LoadBalancer. */
   public synchronized void setService(String id, @Nullable LoadBalancerService service) {
+    count(services.get(id), service, s -> s.ports().size());
     if (!Objects.equals(set(services, id, service), service)) {
       servicesChanged = true;
       slicesChanged.add(id);
@@ -53,6 +65,7 @@ public final class KubernetesObjectCache {
 
   /** Stores a node. Null means that it was deleted. */
   public synchronized void setNode(String name, @Nullable KubernetesNode node) {
+    count(nodes.get(name), node, n -> n.addresses().size());
     if (!Objects.equals(set(nodes, name, node), node)) {
       nodesChanged = true;
       changed.run();
@@ -61,6 +74,7 @@ public final class KubernetesObjectCache {
 
   /** Stores an EndpointSlice. Null means that it was deleted, or belongs to no Service. */
   public synchronized void setSlice(String id, @Nullable EndpointSlice slice) {
+    count(slices.get(id), slice, s -> s.endpoints().size());
     EndpointSlice before = set(slices, id, slice);
     if (Objects.equals(before, slice)) {
       return;
@@ -70,6 +84,30 @@ public final class KubernetesObjectCache {
     }
     if (slice != null) {
       index(slice.service(), id, slice);
+    }
+  }
+
+  /** Counts a change. From the first that does not fit, all throw, which ends a list early. */
+  private <T> void count(@Nullable T before, @Nullable T next, ToIntFunction<T> parts) {
+    if (!isFull()) {
+      entries += next == null ? 0 : 1 + parts.applyAsInt(next);
+      entries -= before == null ? 0 : 1 + parts.applyAsInt(before);
+    }
+    if (isFull()) {
+      throw new IllegalStateException("the cluster is too large");
+    }
+  }
+
+  private boolean isFull() {
+    return entries > heap.bytes() / ENTRY_BYTES;
+  }
+
+  /** Throws if the cache has stopped following the cluster, because the cluster is too large. */
+  synchronized void requireComplete() throws IOException {
+    if (isFull()) {
+      throw new IOException(
+          "the cluster has more nodes, Services, ports and endpoints than the %d that fit into %s; add memory"
+              .formatted(heap.bytes() / ENTRY_BYTES, heap.describe()));
     }
   }
 

@@ -1,11 +1,14 @@
 package dev.sluice.discovery.kubernetes;
 
+import dev.sluice.config.model.service.Kubernetes;
+import dev.sluice.config.model.service.ServiceMemory;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.linux.Addresses;
 import dev.sluice.linux.Wording;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,6 +17,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +37,12 @@ public final class KubernetesPlan {
   private final List<ServiceAddressAllocation> allocations;
   private final Map<String, Mapped> byService = new LinkedHashMap<>();
   private final KubernetesServiceMapper mapper;
+
+  /**
+   * The Services that do not fit into the heap, with the number of servers that each would have.
+   */
+  private final Map<String, Long> oversized = new LinkedHashMap<>();
+
   private final Set<InetAddress> inUseElsewhere;
 
   /** Addresses that a node and a Service both claim. */
@@ -44,18 +54,21 @@ public final class KubernetesPlan {
   private record Mapped(
       ServiceAddressAllocation allocation,
       List<EndpointSlice> slices,
-      List<VirtualServer> servers) {}
+      List<VirtualServer> servers,
+      long bytes) {}
 
   /**
    * Computes the plan.
    *
    * @param inUseElsewhere addresses that other hosts on the network use
+   * @param roomBytes the heap that the virtual servers may need; see {@link ServiceMemory}
    * @param before the previous plan, or null
    */
   public KubernetesPlan(
       KubernetesAddressPolicy scope,
       KubernetesSnapshot cluster,
       Set<InetAddress> inUseElsewhere,
+      long roomBytes,
       @Nullable KubernetesPlan before) {
     this.inUseElsewhere = inUseElsewhere;
     this.scope = scope;
@@ -91,12 +104,40 @@ public final class KubernetesPlan {
       sameNodes &= base != null && base.disputed.equals(disputed);
     }
     mapper = base != null && sameNodes ? base.mapper : new KubernetesServiceMapper(scope, disputed);
+    // What the Services have is theirs, so that one that grows cannot displace the others.
+    Map<String, Mapped> earlier = before == null ? Map.of() : before.byService;
+    long spare =
+        roomBytes
+            - allocations.stream()
+                .flatMap(a -> Stream.ofNullable(earlier.get(a.service().id())))
+                .mapToLong(Mapped::bytes)
+                .sum();
     for (ServiceAddressAllocation allocation : allocations) {
       String id = allocation.service().id();
       List<EndpointSlice> slices = cluster.slicesOf(allocation.service());
-      Mapped old = before == null ? null : before.byService.get(id);
+      Mapped old = earlier.get(id);
+      long services =
+          (long) allocation.served().size()
+              * Math.min(allocation.service().ports().size(), KubernetesServiceOptions.MAX_PORTS);
+      long count = services * maxBackends(allocation, slices, cluster);
+      long bytes = ServiceMemory.unchecked(services, count) + count * ServiceMemory.CHECK_BYTES;
+      long held = old == null ? 0 : old.bytes;
+      if (bytes > held + Math.max(0, spare)) {
+        oversized.put(id, count);
+        boolean stays = old != null && old.allocation.served().equals(allocation.served());
+        byService.put(
+            id,
+            new Mapped(
+                allocation,
+                slices,
+                old != null && stays ? old.servers : List.of(),
+                stays ? held : 0));
+        continue;
+      }
+      spare -= bytes - held;
+      boolean current = sameNodes && before != null && !before.oversized.containsKey(id);
       List<VirtualServer> servers =
-          sameNodes && old != null && old.allocation.equals(allocation) && old.slices.equals(slices)
+          current && old != null && old.allocation.equals(allocation) && old.slices.equals(slices)
               ? old.servers
               : mapper.map(allocation, cluster);
       byService.put(
@@ -104,8 +145,24 @@ public final class KubernetesPlan {
           new Mapped(
               allocation,
               slices,
-              old != null && old.servers.equals(servers) ? old.servers : servers));
+              old != null && old.servers.equals(servers) ? old.servers : servers,
+              bytes));
     }
+  }
+
+  private static long maxBackends(
+      ServiceAddressAllocation allocation, List<EndpointSlice> slices, KubernetesSnapshot cluster) {
+    return allocation.options().method() == Kubernetes.Method.PODS
+        ? slices.stream().mapToLong(slice -> slice.endpoints().size()).sum()
+        : cluster.nodes().size();
+  }
+
+  /**
+   * Returns the Services that do not fit into the heap, with the number of servers that each would
+   * have. Such a Service keeps its previous servers, if it had some.
+   */
+  public Map<String, Long> oversized() {
+    return Collections.unmodifiableMap(oversized);
   }
 
   private static Map<VirtualServer.Key, KubernetesServiceIdentity> ownersOf(

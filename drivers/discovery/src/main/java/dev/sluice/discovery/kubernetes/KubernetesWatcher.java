@@ -1,6 +1,7 @@
 package dev.sluice.discovery.kubernetes;
 
 import dev.sluice.linux.ExceptionMessages;
+import dev.sluice.linux.HeapLimit;
 import dev.sluice.linux.Plugins;
 import dev.sluice.linux.thread.ThreadSupervisor;
 import java.io.IOException;
@@ -10,6 +11,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -169,7 +171,7 @@ public final class KubernetesWatcher implements AutoCloseable {
           server = current.open(kubeconfig);
           list(current, server);
         }
-        while (sleep(VERIFY_SECONDS) && current.verify()) {
+        while (sleep(VERIFY_SECONDS) && verify(current)) {
           retry = 1;
         }
         if (!closed) {
@@ -189,15 +191,27 @@ public final class KubernetesWatcher implements AutoCloseable {
     }
   }
 
+  private boolean verify(ClusterApi api) throws IOException {
+    Objects.requireNonNull(session).mirror.requireComplete();
+    return api.verify();
+  }
+
   private void list(ClusterApi api, String server) throws IOException {
     var listed = new AtomicBoolean();
     var mirror =
-        new KubernetesObjectCache(() -> {
-          if (listed.get()) {
-            onChange();
-          }
-        });
-    api.listAndWatch(mirror);
+        new KubernetesObjectCache(
+            HeapLimit.OF_PROCESS,
+            () -> {
+              if (listed.get()) {
+                onChange();
+              }
+            });
+    try {
+      api.listAndWatch(mirror);
+    } finally {
+      // This cause replaces the client's error that follows from it.
+      mirror.requireComplete();
+    }
     listed.set(true);
     session = new Session(api, mirror);
     try {

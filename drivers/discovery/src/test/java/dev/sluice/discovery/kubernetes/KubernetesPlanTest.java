@@ -3,13 +3,17 @@ package dev.sluice.discovery.kubernetes;
 import static dev.sluice.discovery.kubernetes.TestCluster.SCOPE;
 import static dev.sluice.discovery.kubernetes.TestCluster.ip;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatRuntimeException;
 
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.service.PoolPolicy;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
+import dev.sluice.linux.HeapLimit;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -152,6 +156,34 @@ class KubernetesPlanTest {
   }
 
   @Test
+  void aServiceThatOutgrowsTheHeapKeepsItsServersAndDisplacesNoOther() {
+    long room = 50_000;
+    cluster.service("other").has("192.0.2.101");
+    var before = new KubernetesPlan(SCOPE, cluster.mirror.snapshot(), Set.of(), room, null);
+    assertThat(before.oversized()).isEmpty();
+    web.ports(1000);
+    var grown = new KubernetesPlan(SCOPE, cluster.mirror.snapshot(), Set.of(), room, before);
+    assertThat(grown.oversized()).containsExactly(Map.entry("ns/web", 2000L));
+    assertThat(grown.services()).hasSize(2).isEqualTo(before.services());
+    var restarted = new KubernetesPlan(SCOPE, cluster.mirror.snapshot(), Set.of(), room, null);
+    assertThat(restarted.services()).containsExactly(before.services().getLast());
+    var roomy = new KubernetesPlan(SCOPE, cluster.mirror.snapshot(), Set.of(), 1 << 30, grown);
+    assertThat(roomy.services()).hasSize(1001);
+  }
+
+  @Test
+  void aClusterThatOutgrowsTheHeapKeepsItsLastState() {
+    var mirror = new KubernetesObjectCache(new HeapLimit(15_000), () -> {});
+    KubernetesNode node = cluster.mirror.snapshot().nodes().get("n1");
+    assertThatIllegalStateException()
+        .isThrownBy(() -> IntStream.range(0, 100).forEach(i -> mirror.setNode("n" + i, node)));
+    assertThat(mirror.snapshot().nodes()).hasSize(5);
+    assertThatIOException()
+        .isThrownBy(mirror::requireComplete)
+        .withMessageContaining("than the 10 that fit");
+  }
+
+  @Test
   void aPlanFromTheLastOneEqualsAFreshOneAndKeepsUnchangedObjects() {
     cluster.service("other").has("192.0.2.101").local();
     List<Runnable> changes =
@@ -166,7 +198,7 @@ class KubernetesPlanTest {
     for (Runnable change : changes) {
       List<VirtualServer> before = plan.services();
       change.run();
-      plan = new KubernetesPlan(SCOPE, cluster.mirror.snapshot(), Set.of(), plan);
+      plan = new KubernetesPlan(SCOPE, cluster.mirror.snapshot(), Set.of(), Long.MAX_VALUE, plan);
       assertThat(plan.services()).isEqualTo(cluster.plan().services()).isNotEqualTo(before);
       if (plan.services().getFirst().equals(before.getFirst())) {
         assertThat(plan.services().getFirst()).isSameAs(before.getFirst());

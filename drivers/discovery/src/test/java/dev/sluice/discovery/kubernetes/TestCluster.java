@@ -9,6 +9,7 @@ import dev.sluice.discovery.kubernetes.EndpointSlice.Endpoint;
 import dev.sluice.discovery.kubernetes.EndpointSlice.State;
 import dev.sluice.discovery.kubernetes.LoadBalancerService.Ingress;
 import dev.sluice.discovery.kubernetes.LoadBalancerService.Port;
+import dev.sluice.linux.HeapLimit;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,7 +28,7 @@ import java.util.stream.Stream;
 final class TestCluster {
   static final KubernetesAddressPolicy SCOPE = scope(false);
 
-  final KubernetesObjectCache mirror = new KubernetesObjectCache(() -> {});
+  final KubernetesObjectCache mirror = new KubernetesObjectCache(HeapLimit.OF_PROCESS, () -> {});
   private final Map<String, Draft> drafts = new HashMap<>();
   private int services;
 
@@ -237,6 +238,6 @@ final class TestCluster {
   }
 
   KubernetesPlan plan(KubernetesAddressPolicy scope) {
-    return new KubernetesPlan(scope, mirror.snapshot(), Set.of(), null);
+    return new KubernetesPlan(scope, mirror.snapshot(), Set.of(), Long.MAX_VALUE, null);
   }
 }

@@ -1,6 +1,7 @@
 package dev.sluice.sync.codec;
 
 import dev.sluice.config.ParsedServiceBlock;
+import dev.sluice.linux.HeapLimit;
 import dev.sluice.sync.SharedChange;
 import dev.sluice.sync.SharedChange.Aspect;
 import dev.sluice.sync.SharedChange.Item;
@@ -16,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +47,9 @@ final class SharedChangeReader {
   private final Map<Item, String> skipped = new HashMap<>();
   private @Nullable SharedChangesReport lastComplete;
 
+  /** The estimated heap of {@link #known}. A peer with more memory can have more than fits here. */
+  private long knownBytes;
+
   /** Returns the last complete report, or null if the peer's release sends none. */
   @Nullable SharedChangesReport lastComplete() {
     return lastComplete;
@@ -70,6 +75,14 @@ final class SharedChangeReader {
     if (known.size() > MAX_CHANGES || skipped.size() > MAX_CHANGES) {
       throw new ProtocolException("it sent more than " + MAX_CHANGES + " changes");
     }
+    if (knownBytes > HeapLimit.OF_PROCESS.bytes() / 4) {
+      throw new ProtocolException(
+          "its runtime overrides do not fit into " + HeapLimit.OF_PROCESS.describe());
+    }
+  }
+
+  private static long heapBytes(@Nullable SharedChange change) {
+    return change == null ? 0 : 600 + 2L * Objects.toString(change.value(), "").length();
   }
 
   private void readRecord(int type, ByteBuffer in, DirectorSummaryReader summary)
@@ -94,7 +107,7 @@ final class SharedChangeReader {
       return;
     }
     switch (type) {
-      case FrameFormat.CHANGE_DROPPED -> known.remove(item);
+      case FrameFormat.CHANGE_DROPPED -> knownBytes -= heapBytes(known.remove(item));
       case FrameFormat.CHANGE_SKIPPED -> skipped.put(item, readLine(in));
       default -> {
         SharedChangeVersion version = readVersion(in);
@@ -110,7 +123,8 @@ final class SharedChangeReader {
                 ? new Terms(
                     readLine(in), in.getInt(), in.get() != 0, in.hasRemaining() && in.get() != 0)
                 : Terms.NONE;
-        known.put(item, new SharedChange(item, hasValue ? value : null, version, author, terms));
+        var change = new SharedChange(item, hasValue ? value : null, version, author, terms);
+        knownBytes += heapBytes(change) - heapBytes(known.put(item, change));
       }
     }
   }

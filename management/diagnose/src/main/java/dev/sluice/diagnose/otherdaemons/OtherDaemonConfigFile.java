@@ -4,6 +4,7 @@ import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigLoader;
 import dev.sluice.config.LoadResult;
 import dev.sluice.linux.Fd;
+import dev.sluice.linux.LimitedFile;
 import dev.sluice.linux.SyscallException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -49,7 +50,7 @@ public record OtherDaemonConfigFile(Path path, String text) {
       return bytes == 0 || bytes > MAX_BYTES
           ? null
           : new OtherDaemonConfigFile(
-              path, new String(Files.readAllBytes(found), StandardCharsets.UTF_8));
+              path, new String(LimitedFile.read(found), StandardCharsets.UTF_8));
     } catch (IOException e) {
       return null;
     } finally {

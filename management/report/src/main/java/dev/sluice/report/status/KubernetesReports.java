@@ -13,6 +13,7 @@ import dev.sluice.discovery.kubernetes.KubernetesPlan;
 import dev.sluice.discovery.kubernetes.KubernetesWatcher;
 import dev.sluice.discovery.kubernetes.ServiceAddressAllocation;
 import dev.sluice.linux.Diagnosis;
+import dev.sluice.linux.HeapLimit;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.temporal.ChronoUnit;
@@ -85,9 +86,16 @@ public record KubernetesReports(
     }
     all.addAll(ProblemCode.STATE_NOT_STORED.ofEach(Subject.Kind.FILE, storeFaults));
     for (ServiceAddressAllocation a : plan.allocations()) {
-      if (!a.problems().isEmpty()) {
-        String id = a.service().id();
-        String facts = a.problems().stream().map(p -> p.text()).collect(Collectors.joining("; "));
+      String id = a.service().id();
+      Stream<String> oversized =
+          Stream.ofNullable(plan.oversized().get(id))
+              .map(servers ->
+                  "its %d servers (ports times nodes or pods) do not fit into %s, so it keeps those that it had"
+                      .formatted(servers, HeapLimit.OF_PROCESS.describe()));
+      String facts =
+          Stream.concat(a.problems().stream().map(p -> p.text()), oversized)
+              .collect(Collectors.joining("; "));
+      if (!facts.isEmpty()) {
         all.add(
             ProblemCode.KUBERNETES_SERVICE.of(
                 Subject.of(Subject.Kind.KUBERNETES_SERVICE, id),

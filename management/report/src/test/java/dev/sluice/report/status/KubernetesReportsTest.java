@@ -46,6 +46,7 @@ class KubernetesReportsTest {
             new KubernetesAddressPolicy(settings, Set.of(), null, HostNetwork.UNKNOWN, null),
             KubernetesSnapshot.EMPTY,
             Set.of(),
+            Long.MAX_VALUE,
             null);
     var connected = new KubernetesWatcher.State("", true, Instant.EPOCH, null);
     return new KubernetesReports(

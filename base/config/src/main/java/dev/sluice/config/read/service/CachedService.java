@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param unchecked whether the service has no health check
  * @param redispatchWritten whether the block has an explicit {@code redispatch} line
  * @param lines the lines from which the service was parsed
+ * @param bodyBytes what these lines have cost in the budget of their parse
  * @param other the next cached service with the same address and port but another protocol, or null
  */
 record CachedService(
@@ -18,4 +19,5 @@ record CachedService(
     boolean unchecked,
     boolean redispatchWritten,
     BlockSourceRange lines,
+    long bodyBytes,
     @Nullable CachedService other) {}

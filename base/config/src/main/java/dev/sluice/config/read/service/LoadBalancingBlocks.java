@@ -29,7 +29,7 @@ public final class LoadBalancingBlocks {
             "virtual_server",
             "ADDRESS [PORT]|fwmark N|group NAME",
             VirtualServerKeywordTable.TABLE,
-            (b, args) -> VirtualServerKeywordTable.open(b.global, args),
+            (b, args) -> VirtualServerKeywordTable.open(b.global, b.cluster != null, args),
             (b, child, context) -> b.virtualServers.add(child))
         .allowUntrusted()
         .meaning("A service whose clients are balanced over real servers.");

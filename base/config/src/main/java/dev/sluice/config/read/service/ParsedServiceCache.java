@@ -85,6 +85,7 @@ public final class ParsedServiceCache implements ParsedBlockCache<VirtualServerB
                 b.lacksHealthCheck,
                 ServerFailureKeywords.isRedispatchExplicit(b),
                 b.lines,
+                b.bodyBytes,
                 services.get(b.head)));
       }
     }
@@ -101,8 +102,11 @@ public final class ParsedServiceCache implements ParsedBlockCache<VirtualServerB
 
   @Override
   public boolean restore(VirtualServerBuilder builder, Location begin) {
+    builder.bytesBefore = builder.budget.used();
     for (CachedService k = services.get(builder.head); k != null; k = k.other()) {
-      if (k.lines().skipIfEqual(begin)) {
+      if (builder.budget.fits(k.bodyBytes()) && k.lines().skipIfEqual(begin)) {
+        builder.bodyBytes = k.bodyBytes();
+        builder.budget.charge(k.bodyBytes());
         builder.lines = k.lines().at(begin);
         builder.cached = k;
         used = true;
@@ -114,6 +118,7 @@ public final class ParsedServiceCache implements ParsedBlockCache<VirtualServerB
 
   @Override
   public void remember(VirtualServerBuilder builder, BlockSourceRange lines) {
+    builder.bodyBytes = builder.budget.used() - builder.bytesBefore;
     builder.lines = isSelfContained(builder) ? lines : null;
   }
 

@@ -8,10 +8,11 @@ import dev.sluice.config.model.forwarding.Protocol;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.config.table.BlockValues;
+import dev.sluice.config.table.LineArguments;
 import dev.sluice.config.table.ParsedValues;
 import dev.sluice.config.text.BlockSourceRange;
 import dev.sluice.config.text.LineFault;
-import dev.sluice.config.text.TextSpan;
+import dev.sluice.config.text.ReadBudget;
 import dev.sluice.linux.Addresses;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -69,10 +70,22 @@ public final class VirtualServerBuilder extends BlockValues {
   /** Whether {@link ServiceLint} found nothing that prevents caching this service. */
   boolean passedLint;
 
-  VirtualServerBuilder(ParsedValues global, Head head, TextSpan at, List<LineFault> faults) {
-    super(global, at);
+  /** Whether a {@code cluster} block precedes this block. */
+  final boolean inCluster;
+
+  final ReadBudget budget;
+
+  /** What the budget had used when the body began, and what the body has then added to that. */
+  long bytesBefore;
+
+  long bodyBytes;
+
+  VirtualServerBuilder(ParsedValues global, Head head, boolean inCluster, LineArguments header) {
+    super(global, header.line());
     this.head = head;
-    this.faults = faults;
+    this.inCluster = inCluster;
+    this.faults = header.diagnostics().blockFaults();
+    this.budget = header.context().budget();
   }
 
   /**

@@ -36,7 +36,10 @@ public final class VirtualServerKeywordTable {
             "ADDRESS [PORT]",
             RealServerKeywords.TABLE,
             VirtualServerKeywordTable::openReal,
-            (b, child, context) -> b.reals.add(child))
+            (b, child, context) -> {
+              b.reals.add(child);
+              ServiceBudget.chargeServer(b, child);
+            })
         .allowUntrusted()
         .meaning("A backend server of the service, or a source of servers.");
     TABLE
@@ -55,7 +58,11 @@ public final class VirtualServerKeywordTable {
    * Parses the arguments after {@code virtual_server} and returns a builder, or null if they are
    * invalid.
    */
-  static @Nullable VirtualServerBuilder open(ParsedValues global, LineArguments args) {
+  static @Nullable VirtualServerBuilder open(
+      ParsedValues global, boolean inCluster, LineArguments args) {
+    if (!args.context().budget().admits(args.line())) {
+      return null;
+    }
     ConfigToken word = args.require("an address, fwmark or group");
     if (word == null) {
       return null;
@@ -85,12 +92,13 @@ public final class VirtualServerKeywordTable {
           PortAndRangeParser.parseOptionalPort(args, "the whole virtual_server is skipped");
       head = port == null ? null : new VirtualServerBuilder.Head.Address(address, port);
     }
-    return head == null
-        ? null
-        : new VirtualServerBuilder(global, head, args.line(), args.diagnostics().blockFaults());
+    return head == null ? null : new VirtualServerBuilder(global, head, inCluster, args);
   }
 
   private static @Nullable RealServerBuilder openReal(VirtualServerBuilder b, LineArguments args) {
+    if (!b.budget.admits(args.line())) {
+      return null;
+    }
     ConfigToken word = args.require("an address");
     if (word == null) {
       return null;
