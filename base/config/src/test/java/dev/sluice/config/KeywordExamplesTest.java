@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
@@ -89,6 +90,21 @@ final class KeywordExamplesTest {
   }
 
   @Test
+  void theLinesOfThePreprocessorAreExplainedUnderTheirUsualNames() {
+    var reference = KeywordReference.load();
+    Map.of(
+            "include", "include PATTERN",
+            "includew", "include PATTERN",
+            "variables", "$NAME=VALUE",
+            "${_ENV}", "$NAME=VALUE",
+            "~SEQ", "~SEQ(NAME",
+            "SEQx", "~SEQ(NAME",
+            "~LST", "~LST(NAME")
+        .forEach(
+            (word, usage) -> assertThat(reference.explain(word).orElseThrow()).startsWith(usage));
+  }
+
+  @Test
   void aFaultyExampleWouldBeFound() {
     assertThat(diagnostics(complete(List.of("virtual_server"), "delay_lop 5\n", true)))
         .anyMatch(text -> text.contains("delay_lop"));
@@ -96,7 +112,8 @@ final class KeywordExamplesTest {
 
   private static void verify(KeywordArticle article) {
     String example = article.example().text();
-    assertThat(example).containsPattern("(?m)^ *(@\\w+ )?" + article.entry().keyword() + "\\b");
+    assertThat(example)
+        .containsPattern("(?m)^ *(@\\w+ )?" + Pattern.quote(article.entry().keyword()) + "\\b");
     List<String> files =
         article.example().isFile()
             ? List.of(example)
@@ -170,6 +187,7 @@ final class KeywordExamplesTest {
     machine.configId = "lb1";
     machine.addresses.put("eth0", List.of(InetAddress.ofLiteral("192.0.2.11")));
     return ConfigLoader.parse("example.conf", file, machine).diagnostics().stream()
+        .filter(d -> !d.code().equals("include-no-match")) // The example's files do not exist.
         .map(d -> d.code() + ": " + d.message())
         .toList();
   }

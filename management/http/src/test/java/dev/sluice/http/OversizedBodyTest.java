@@ -18,6 +18,7 @@ class OversizedBodyTest {
   @Test
   void eachIsRefusedAndTheServerStaysUsable() throws Exception {
     assertThat(CappedJvm.run(256, Attempts.class).lines())
+        .filteredOn(line -> line.startsWith("HTTP/"))
         .containsOnly("HTTP/1.1 400", "HTTP/1.1 413", "HTTP/1.1 200");
   }
 

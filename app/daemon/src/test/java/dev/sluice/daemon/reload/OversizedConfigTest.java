@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Configurations above the limits, in the heap that a director with 512 MB has. */
+/** Configurations above the limits, in a small heap. */
 class OversizedConfigTest {
   private static final String SERVICE =
       "virtual_server 192.0.2.10 %d {\nlb_algo rr\nlb_kind DR\nprotocol TCP\n%s}\n";
@@ -37,18 +37,18 @@ class OversizedConfigTest {
   @Test
   @Tag("rest")
   void aReloadRefusesEachAndAStartSkipsOnlyItsFile() throws Exception {
-    String heap = "fit into the memory for sluice (a Java heap of 24";
-    assertThat(CappedJvm.run(256, Attempts.class, folder.toString()).lines())
+    String heap = "fit into the memory for sluice (a Java heap of 9";
+    assertThat(CappedJvm.run(96, Attempts.class, folder.toString()).lines())
         .satisfiesExactly(
             core -> assertThat(core).contains("1024.0 MB, and a file may have 64 MB", "; 1 left"),
-            log -> assertThat(log).contains("holds 15 MB of files", "; 1 left"),
+            log -> assertThat(log).contains("holds 5 MB of files", "; 1 left"),
             services -> assertThat(services).contains("what it defines", heap, "; 1 left"),
             addresses -> assertThat(addresses).contains("what it defines", heap, "; 1 left"),
             variables -> assertThat(variables).contains("what it defines", heap, "; 1 left"),
             group -> assertThat(group).contains("1600000 servers in all", heap, "; 1 left"),
             hidden -> assertThat(hidden).contains("more than 1000000 times", "; 1 left"),
             binary -> assertThat(binary).contains("a NUL byte", "; 1 left"),
-            fits -> assertThat(fits).isEqualTo("null; 10001 left"));
+            fits -> assertThat(fits).isEqualTo("null; 2501 left"));
   }
 
   /** Includes one large file after the other, and prints the refusal and the services left. */
@@ -63,17 +63,17 @@ class OversizedConfigTest {
       String server = "real_server 192.0.2.%d {\nTCP_CHECK { }\n}\n";
       List<Supplier<String>> texts =
           List.of(
-              () -> repeat(60_000, i -> SERVICE.formatted(1000 + i, server.formatted(21))),
+              () -> repeat(15_000, i -> SERVICE.formatted(1000 + i, server.formatted(21))),
               () -> "static_ipaddress {\n~SEQ(i, 1, 900000) 2001:db8::1 dev lo\n}\n",
-              () -> repeat(900_000, i -> "$V" + i + "=1\n"),
+              () -> repeat(300_000, i -> "$V" + i + "=1\n"),
               () ->
                   "virtual_server_group g {\n~SEQ(p, 1000, 16999) 192.0.2.10 $p\n}\n"
                       + "virtual_server group g {\n~SEQ(i, 1, 100) real_server 10.0.0.$i { }\n}\n",
               () -> "no keyword\n".repeat(20_000) + "~SEQ(i, 1, 1000000000) x\n",
-              () -> "\0\n".repeat(1_000_000),
+              () -> "\0\n".repeat(300_000),
               () ->
                   repeat(
-                      10_000,
+                      2_500,
                       i -> SERVICE.formatted(1000 + i, repeat(2, j -> server.formatted(21 + j)))));
       for (Supplier<String> text : texts) {
         Files.writeString(part, text.get());

@@ -46,7 +46,9 @@ public record KeywordArticle(
 
   /** Returns the keyword with its syntax. */
   public String usage() {
-    return (entry.keyword() + " " + entry.syntax()).strip();
+    // A variable and a loop have no space after their name.
+    String gap = entry.keyword().matches("[$~].*") ? "" : " ";
+    return (entry.keyword() + gap + entry.syntax()).strip();
   }
 
   /** Returns the words that introduce the example. */

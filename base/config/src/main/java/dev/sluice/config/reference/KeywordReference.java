@@ -31,7 +31,7 @@ public final class KeywordReference {
   /** Builds the articles. This reads a resource and parses several sample files. */
   public static KeywordReference load() {
     Map<String, KeywordNotes> notes = KeywordNotes.load();
-    List<Entry> entries = new ArrayList<>();
+    List<Entry> entries = new ArrayList<>(PreprocessorEntries.ALL);
     for (Entry entry : KeywordDocs.all()) {
       entries.add(entry);
       if (entry.keyword().equals(LVS_SETTINGS)) {
@@ -89,6 +89,9 @@ public final class KeywordReference {
    */
   private static String plainDefault(Entry entry, KeywordNotes notes, List<Entry> entries) {
     String text = entry.defaultText();
+    if (PreprocessorEntries.ALL.contains(entry)) {
+      return text;
+    }
     if (text.equals(CheckTimingKeywords.DEPENDS_ON_CHECK)) {
       return defaultsOfChecks(entry.keyword(), entries);
     }
@@ -161,7 +164,10 @@ public final class KeywordReference {
 
   /** Returns the text of {@code check --explain}, or empty if no block has this keyword. */
   public Optional<String> explain(String keyword) {
-    List<KeywordArticle> found = articles.stream().filter(a -> a.entry().hasName(keyword)).toList();
+    List<KeywordArticle> found =
+        articles.stream()
+            .filter(a -> a.entry().hasName(PreprocessorEntries.keywordFor(keyword)))
+            .toList();
     return found.isEmpty() ? Optional.empty() : Optional.of(ExplainText.of(found));
   }
 

@@ -271,7 +271,11 @@ final class ReferencePage {
   }
 
   private static String link(String text, String heading) {
-    return "[" + text + "](#" + heading.toLowerCase(Locale.ROOT).replace(' ', '-') + ")";
+    return "["
+        + text
+        + "](#"
+        + heading.toLowerCase(Locale.ROOT).replace(' ', '-').replaceAll("[$~]", "")
+        + ")";
   }
 
   private void appendRow(String... cells) {
