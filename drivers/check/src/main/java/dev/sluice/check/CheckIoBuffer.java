@@ -12,9 +12,6 @@ import java.nio.ByteBuffer;
 final class CheckIoBuffer {
   private static final int BYTES = 64 * 1024;
 
-  /** The bytes of responses that the loop's attempts keep together. */
-  long keptBytes;
-
   // The garbage collector frees this memory, because an engine is closed from a thread other than
   // the loop's.
   private final MemorySegment memory = Arena.ofAuto().allocate(BYTES);

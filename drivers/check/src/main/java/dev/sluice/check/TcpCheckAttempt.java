@@ -8,7 +8,6 @@ import dev.sluice.check.protocol.ProxyHeaderEncoder;
 import dev.sluice.config.model.check.Checker;
 import dev.sluice.config.model.check.WeightReport;
 import dev.sluice.linux.Errno;
-import dev.sluice.linux.HeapLimit;
 import dev.sluice.linux.SyscallException;
 import dev.sluice.linux.loop.EventLoop;
 import dev.sluice.linux.netlink.SourceAddressSelector;
@@ -59,9 +58,6 @@ final class TcpCheckAttempt extends AbstractCheckAttempt {
    */
   private static final long FIN_DELAY_NANOS = 20_000_000;
 
-  /** An ordinary health page is never repeated because of the large pages of other servers. */
-  private static final int SMALL_RESPONSE_BYTES = 16 << 10;
-
   private final CheckIoBuffer scratch;
   private final Checker.Connection target;
   private final @Nullable CheckConversation conversation;
@@ -76,7 +72,7 @@ final class TcpCheckAttempt extends AbstractCheckAttempt {
   private boolean anyAnswer;
   private boolean finDue;
   private long received;
-  private long keptBytes;
+  private final KeptResponseBytes kept = new KeptResponseBytes();
 
   /** Whether the connection is ended with a RST instead of a FIN. */
   private boolean closeWithReset = true;
@@ -307,11 +303,8 @@ final class TcpCheckAttempt extends AbstractCheckAttempt {
       silentSinceNanos = System.nanoTime();
       protocol.received(scratch.filled(n));
       received += n;
-      if (!keep(protocol.keptBytes()) && protocol.result() == null) {
-        close(
-            new End.Exhausted(
-                "the answers that are being searched do not fit into "
-                    + HeapLimit.OF_PROCESS.describe()));
+      if (!kept.set(protocol.keptBytes()) && protocol.result() == null) {
+        close(new End.Exhausted(KeptResponseBytes.SHORTAGE));
         return false;
       }
       // Allow one extra byte per body byte, for the framing of a body that arrives in tiny chunks.
@@ -330,20 +323,6 @@ final class TcpCheckAttempt extends AbstractCheckAttempt {
       }
     }
     return true;
-  }
-
-  /**
-   * Records how much of the response this attempt keeps. Returns false if all attempts together
-   * keep too much, as when hundreds of servers send a large page slowly. This attempt is then
-   * repeated.
-   */
-  private boolean keep(long bytes) {
-    boolean grows = bytes > keptBytes;
-    scratch.keptBytes += bytes - keptBytes;
-    keptBytes = bytes;
-    return !grows
-        || bytes < SMALL_RESPONSE_BYTES
-        || scratch.keptBytes <= 2 * HeapLimit.OF_PROCESS.inputBytes();
   }
 
   private static boolean shouldRead(CheckConversation protocol) {
@@ -501,7 +480,7 @@ final class TcpCheckAttempt extends AbstractCheckAttempt {
 
   @Override
   void release() {
-    boolean _ = keep(0);
+    boolean _ = kept.set(0);
     timer.cancel();
     if (conversation != null) {
       conversation.onAttemptEnded();

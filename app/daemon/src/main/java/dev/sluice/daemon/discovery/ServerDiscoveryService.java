@@ -156,7 +156,8 @@ public final class ServerDiscoveryService {
             source.origin(), Load.perEntry(source, plan.members(service.key()).size()), Load::plus);
       }
     }
-    budget.configure(loads, loads.isEmpty() ? 0 : plan.spareBytes(HeapLimit.OF_PROCESS));
+    budget.configure(
+        loads, loads.isEmpty() ? 0 : HeapLimit.OF_PROCESS.serviceBytes() - plan.heapBytes());
     vipsByOrigin.forEach((origin, addresses) -> {
       ServerSourcePoller source =
           unusedSources.containsKey(origin)
@@ -209,7 +210,7 @@ public final class ServerDiscoveryService {
       ServicePlan plan, ServicePlan running) {
     List<VirtualServer> services =
         plan.pools().values().stream().filter(service -> !service.sources().isEmpty()).toList();
-    long room = services.isEmpty() ? 0 : plan.spareBytes(HeapLimit.OF_PROCESS);
+    long room = services.isEmpty() ? 0 : HeapLimit.OF_PROCESS.serviceBytes() - plan.heapBytes();
     // The budget has admitted each list for the services that use it already. A start or a reload
     // can give a known list to more services than fit.
     Load total = services.stream().map(s -> load(plan, s, true)).reduce(Load.NONE, Load::plus);

@@ -322,7 +322,7 @@ public final class IpvsadmService implements IpvsStatisticsSource {
   private boolean fitsIntoHeap(IpvsadmServiceTable next, IpvsadmServiceTable before) {
     long bytes = next.heapBytes();
     return bytes <= before.heapBytes()
-        || bytes <= services.view().plan().spareBytes(HeapLimit.OF_PROCESS);
+        || bytes <= HeapLimit.OF_PROCESS.serviceBytes() - services.view().plan().heapBytes();
   }
 
   private List<IpvsOutcome> applyInHalves(List<IpvsChange> changes, String reason) {

@@ -103,7 +103,7 @@ public final class KubernetesService {
     }
     losses = lossesUnder(configuration, services);
     configuredScope = scope;
-    roomBytes = scope == null ? 0 : services.spareBytes(HeapLimit.OF_PROCESS);
+    roomBytes = scope == null ? 0 : HeapLimit.OF_PROCESS.serviceBytes() - services.heapBytes();
     KubernetesWatcher running = source;
     if (scope == null) {
       // The stored state stays on disk, because the block may be missing by mistake.

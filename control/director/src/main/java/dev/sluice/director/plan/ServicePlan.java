@@ -11,7 +11,6 @@ import dev.sluice.config.model.service.SelectedService;
 import dev.sluice.config.model.service.ServiceMemory;
 import dev.sluice.config.model.service.SiteLayout;
 import dev.sluice.config.model.service.VirtualServer;
-import dev.sluice.linux.HeapLimit;
 import dev.sluice.lvs.PlaneSpec;
 import dev.sluice.lvs.ServiceTable;
 import dev.sluice.lvs.ServiceTable.MarkRule;
@@ -133,15 +132,15 @@ public record ServicePlan(
     return groups.members(pool);
   }
 
-  /** Returns how much of the heap's share for services remains beside these services. */
-  public long spareBytes(HeapLimit heap) {
-    long spare = heap.serviceBytes();
+  /** Returns the estimated heap that these services need while they run. */
+  public long heapBytes() {
+    long bytes = 0;
     for (var pool : pools.entrySet()) {
       long further = members(pool.getKey()).size() - 1L;
-      spare -= ServiceMemory.of(pool.getValue());
-      spare -= ServiceMemory.unchecked(further, further * pool.getValue().realServers().size());
+      bytes += ServiceMemory.of(pool.getValue());
+      bytes += ServiceMemory.unchecked(further, further * pool.getValue().realServers().size());
     }
-    return spare;
+    return bytes;
   }
 
   /** Returns whether the clients of a pool come to one of these VIPs. */
