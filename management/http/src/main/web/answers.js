@@ -1,12 +1,17 @@
 // Answers that a view needs besides the overview, asked for at the same pace.
 import { useEffect, useRef, useState } from "preact/hooks";
-import { ask, orders, overview, Refused } from "./daemon.js";
+import { orders, overview } from "./daemon.js";
+import { ask, doubt, Refused } from "./fetch.js";
 import { pause } from "./pure/rates.js";
 
 const ABSENT = 60_000;
 
+/** A costly answer, such as the difference of a huge file, takes at most this part of the daemon's time. */
+const SHARE = 0.1;
+
 /**
- * The newest answer at a path, and what stands against a newer one.
+ * The newest answer at a path, and what stands against a newer one. A refusal ends the answer before it.
+ * After any other failure that answer stays, and the page is marked as old until a retry succeeds.
  * @template T
  * @param {string | null} path null: nothing is asked
  * @param {{key?: string}} [how] key: ask only when this changes, or `again` is called
@@ -20,20 +25,27 @@ export function useAnswer(path, { key } = {}) {
     ),
   );
   const [turn, setTurn] = useState(0);
-  const busy = useRef({ path: /** @type {string | null} */ (null), until: 0, took: 0, orders: 0 });
-  const tick = key ?? overview.value?.at;
+  const busy = useRef({ path: /** @type {string | null} */ (null), until: 0, took: 0, orders: 0, version: "" });
+  const current = state.path === path ? state : nothing(path);
+  const version = `${overview.value?.started_at} ${overview.value?.generation}`;
+  const retries = useRef(/** @type {string | undefined} */ (undefined));
+  if (key === undefined || current.error?.definite === false) retries.current = overview.value?.at;
+  const failure = current.answer || current.error?.status === 0 ? current.error?.message : undefined;
+  useEffect(() => (failure ? doubt(failure) : undefined), [failure]);
   useEffect(() => {
     if (!path) return;
     const now = performance.now();
     const last = busy.current;
-    if (key === undefined && last.path === path && last.orders === orders.value && now < last.until) return;
-    const request = { path, until: Infinity, took: last.path === path ? last.took : 0, orders: orders.value };
+    const waits = last.until === Infinity || (now < last.until && last.version === version);
+    if (key === undefined && last.path === path && last.orders === orders.value && waits) return;
+    const request = { path, until: Infinity, took: last.path === path ? last.took : 0, orders: orders.value, version };
     busy.current = request;
     const done = () => {
       if (busy.current !== request) return false;
       const ended = performance.now();
       // A little less than the overview's pause, with whose answers we ask. One slow answer is chance.
-      busy.current.until = ended + pause(Math.min(ended - now, busy.current.took)) - 1000;
+      const took = Math.min(ended - now, busy.current.took);
+      busy.current.until = ended + Math.max(pause(took), took / SHARE) - 1000;
       busy.current.took = ended - now;
       return true;
     };
@@ -51,11 +63,10 @@ export function useAnswer(path, { key } = {}) {
         if (!done()) return;
         // What is not there does not come soon.
         if (error.status === 404) busy.current.until = performance.now() + ABSENT;
-        setState((old) => ({ ...(old.path === path ? old : nothing(path)), error }));
+        setState((old) => ({ ...(old.path === path && !error.definite ? old : nothing(path)), error }));
       },
     );
-  }, [path, tick, turn, orders.value]);
-  const current = state.path === path ? state : nothing(path);
+  }, [path, key, retries.current, turn, orders.value]);
   const again = () => {
     busy.current.until = 0;
     setTurn((n) => n + 1);

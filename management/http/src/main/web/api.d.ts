@@ -360,6 +360,7 @@ export type OverviewDirector = {
   away_since: string | null;
   state: PeerState | null;
   election: string | null;
+  drained: boolean;
 };
 
 export type OverviewInstance = {
@@ -510,6 +511,11 @@ export type ServerDrain = {
   connections: number;
   machine: DrainedMachine | null;
   last_resort: boolean | null;
+};
+
+export type ServerEntry = {
+  service: string;
+  label: string;
 };
 
 export type ServerWaitAnswer = {

@@ -1,18 +1,22 @@
 // What happens in the daemon, as it happens. Of all open tabs one listens and tells the others.
 import { effect, signal } from "@preact/signals";
-import { mayRead } from "./daemon.js";
+import { open } from "./fetch.js";
 import { messages } from "./pure/stream.js";
+import { mayRead } from "./session.js";
 
 /** @typedef {import("./api").Event} Event */
 
 const MOST = 1000;
 const PAUSE = 3000;
 
+/** The daemon sends something every 15 seconds. A stream that stays silent for longer is broken. */
+const SILENCE = 20_000;
+
 /** The newest ones, the newest last. */
 export const events = signal(/** @type {Event[]} */ ([]));
 
-/** Whether some tab hears them now. */
-export const hears = signal(false);
+/** Whether some tab hears them now; null: the first attempt is under way. */
+export const hears = signal(/** @type {boolean | null} */ (null));
 
 /** How many the daemon no longer had when we asked. */
 export const missed = signal(0);
@@ -28,7 +32,7 @@ export function startEvents() {
   tabs.onmessage = ({ data }) => {
     if (data.asks) {
       if (listens) tell(events.value);
-    } else {
+    } else if (mayRead.value) {
       hears.value = data.hears;
       if (data.events) take(data.events);
     }
@@ -38,6 +42,8 @@ export function startEvents() {
   effect(() => {
     stop?.abort();
     stop = null;
+    events.value = [];
+    hears.value = null;
     if (!mayRead.value) return;
     stop = new AbortController();
     tabs.postMessage({ asks: true });
@@ -58,9 +64,10 @@ async function queue(stop) {
       } catch {
         // The daemon is away, or ended the stream: both pass.
       }
+      if (stop.aborted) break;
       hears.value = false;
       tell();
-      if (!stop.aborted) await new Promise((wake) => setTimeout(wake, PAUSE));
+      await new Promise((wake) => setTimeout(wake, PAUSE));
     }
     listens = false;
   };
@@ -73,15 +80,13 @@ async function queue(stop) {
   }
 }
 
-/** @param {AbortSignal} signal */
-async function listen(signal) {
+/** @param {AbortSignal} stop */
+async function listen(stop) {
   const last = events.value.at(-1)?.id ?? 0;
-  const response = await fetch(`/api/v1/events?since=${last}`, {
-    headers: { Accept: "text/event-stream" },
-    cache: "no-store",
-    signal,
-  });
-  if (!response.ok || !response.body) return;
+  const silence = new AbortController();
+  let timer = setTimeout(() => silence.abort(), SILENCE);
+  const response = await open(`/api/v1/events?since=${last}`, "text/event-stream", { signal: AbortSignal.any([stop, silence.signal]) });
+  if (!response.body) return;
   hears.value = true;
   tell();
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
@@ -89,6 +94,8 @@ async function listen(signal) {
   for (;;) {
     const { done, value } = await reader.read();
     if (done) return;
+    clearTimeout(timer);
+    timer = setTimeout(() => silence.abort(), SILENCE);
     const { messages: whole, rest } = messages(text + value);
     text = rest;
     const news = [];

@@ -1,6 +1,6 @@
 // The page: one view at a time, under what needs a human.
 import { render } from "preact";
-import { away, busy, locked, overview, start } from "./daemon.js";
+import { away, busy, locked, overview, stale, start } from "./daemon.js";
 import { html } from "./html.js";
 import { startKeys } from "./keys.js";
 import { Header } from "./parts/header.js";
@@ -33,7 +33,7 @@ function Page() {
   return html`<a class="skip" href="#main" onClick=${skip}>Skip to the content</a>
     <${Header} />
     ${!locked.value && html`<${Warnings} />`}
-    <main id="main" tabindex="-1" class=${away.value ? "stale" : ""}>
+    <main id="main" tabindex="-1" class=${stale.value && overview.value && !locked.value ? "stale" : ""}>
       ${locked.value ? html`<${SignIn} />` : overview.value ? html`<${View} />` : html`<${Nothing} />`}
     </main>
     <${Said} />

@@ -1,12 +1,29 @@
 // What an administrator may order, each with the words that say what it will do.
-import { ask, overview } from "./daemon.js";
-import { propose } from "./parts/order.js";
-import { scopeOf } from "./pure/peers.js";
+import { overview } from "./daemon.js";
+import { ask } from "./fetch.js";
+import { propose } from "./ordering.js";
+import { evidenceOf, ofDiff, ofReload } from "./pure/answers.js";
+import { nameAt, onlyHere, scopeOf } from "./pure/peers.js";
 import { quoted } from "./pure/words.js";
 
 /** @typedef {import("./api").ServiceChange} Change */
-/** @typedef {import("./parts/order.js").Options} Options */
+/** @typedef {import("./ordering.js").Options} Options */
+/** @typedef {import("./ordering.js").Sentence} Sentence */
 /** @typedef {{service: string, real: string, label: string, weight: number, connections: number}} Server */
+
+const present = () => /** @type {import("./api").Overview} */ (overview.value);
+
+/**
+ * @param {string} route
+ * @param {object} body
+ */
+const post = (route, body) => ask(`/api/v1/${route}`, { method: "POST", body });
+
+/** Notes the place in the daemon's events, and returns a function that looks for some changes after that place. */
+async function watchEvents() {
+  const { last } = await ask("/api/v1/events");
+  return async (/** @type {string[]} */ changes) => evidenceOf(changes, (await ask(`/api/v1/events?since=${last}`)).events);
+}
 
 /**
  * Takes a server out of service, or brings it back.
@@ -17,10 +34,10 @@ export function changeServer(operation, { service, real, label, connections }) {
   const titles = { drain: `Drain ${label}`, undrain: `Undrain ${label}`, maintenance: `Put ${label} into maintenance` };
   proposeChange(
     { title: titles[operation], drains: operation === "drain" ? { left: connections } : undefined },
-    ({ seconds, then }) =>
+    ({ seconds, remaining }) =>
       `sluice ${operation} real ${quoted(real)} --service ${quoted(service)}` +
-      (seconds ? ` --deadline ${seconds}s --then ${then}` : ""),
-    ({ seconds, then }) => (seconds ? { operation, service, real, deadline_seconds: seconds, then } : { operation, service, real }),
+      (seconds ? ` --deadline ${seconds}s --then ${remaining}` : ""),
+    ({ seconds, remaining }) => (seconds ? { operation, service, real, deadline_seconds: seconds, then: remaining } : { operation, service, real }),
   );
 }
 
@@ -35,46 +52,33 @@ export function changeWeight({ service, real, label, weight }) {
 
 /**
  * Proposes a runtime override: a dry run first, and the other directors' results afterwards.
- * @param {Pick<import("./parts/order.js").Proposal, "title" | "drains" | "weight">} dialog
+ * @param {Pick<import("./ordering.js").Proposal, "title" | "drains" | "weight">} dialog
  * @param {(options: Options) => string} command
  * @param {(options: Options) => Change} change
  */
 function proposeChange(dialog, command, change) {
-  const now = /** @type {import("./api").Overview} */ (overview.value);
-  let previewed = now.generation;
+  const now = present();
   propose({
     ...dialog,
     shared: now.shares_changes && now.directors.length > 1,
     command: (options) => command(options) + (options.local ? " --local" : ""),
-    plan: async (options) => {
-      const answer = await send(change(options), options, null);
-      previewed = answer.generation;
-      return [...sentences(answer), ...scopeOf(now, options.local)];
-    },
-    carryOut: async (options) => {
-      const answer = await send(change(options), options, previewed);
-      return [...sentences(answer), ...(answer.peers ? [] : scopeOf(now, options.local))];
+    scope: ({ local }) => scopeOf(present(), local),
+    preview: async (options) => {
+      const body = { changes: [change(options)], local: options.local || undefined };
+      const find = await watchEvents();
+      const answer = await post("changes", { ...body, dry_run: true });
+      return {
+        words: sentences(answer),
+        send: async () => sentences(await post("changes", { ...body, generation: answer.generation })),
+        verify: () => find(answer.changes),
+      };
     },
   });
 }
 
 /**
- * @param {Change} change
- * @param {Options} options
- * @param {number | null} previewed the generation that the dry run saw; null: this is the dry run
- * @returns {Promise<import("./api").ServiceChangesAnswer>}
- */
-const send = (change, { local }, previewed) =>
-  ask(`/api/v1/changes${previewed === null ? "?dry_run=1" : ""}`, {
-    method: "POST",
-    body: local ? { changes: [change], local } : { changes: [change] },
-    // Nobody else may have changed anything since the person looked.
-    headers: previewed === null ? {} : { "If-Match": `"${previewed}"` },
-  });
-
-/**
  * @param {import("./api").ServiceChangesAnswer} answer
- * @returns {import("./parts/order.js").Sentence[]}
+ * @returns {Sentence[]}
  */
 function sentences({ changes, note, peers }) {
   const applied = (peers ?? []).filter((peer) => peer.state === "applied").map((peer) => peer.name ?? peer.address);
@@ -87,52 +91,44 @@ function sentences({ changes, note, peers }) {
 }
 
 /**
- * The connections that a switchover would break. A refusal is shown when the switchover is requested.
+ * Moves an instance to another director, or ends the drain that this has left behind.
  * @param {string} instance
- * @returns {Promise<import("./parts/order.js").Sentence[]>}
+ * @param {boolean} back
  */
-async function breaking(instance) {
-  try {
-    const { connections } = await ask("/api/v1/switchover?dry_run=1", { method: "POST", body: { instance } });
-    return connections ? [{ warning: connections }] : [];
-  } catch {
-    return [];
-  }
-}
-
-/** @param {string} instance */
-export function switchOver(instance) {
+export function switchOver(instance, back) {
+  const body = { instance, back };
+  /** @param {import("./api").SwitchoverAnswer} answer */
+  const remarks = ({ reason, connections }) => [...(reason ? [reason] : []), ...(connections ? [{ warning: connections }] : [])];
+  const undo = `This director does not preempt until you run 'sluice switchover ${quoted(instance)} --back'.`;
   propose({
-    title: `Switch over ${instance}`,
-    command: () => `sluice switchover ${quoted(instance)}`,
-    plan: async () => [
-      `Another director becomes MASTER of ${instance} and takes over its addresses as soon as it is ready.`,
-      `This director does not preempt it until you run 'sluice switchover ${quoted(instance)} --back'.`,
-      ...(await breaking(instance)),
-    ],
-    carryOut: async () => {
-      const answer = await ask("/api/v1/switchover", { method: "POST", body: { instance } });
-      const { master, took_ms: took, reason, connections } = answer;
-      return [
-        reason ?? `${master ?? "Another director"} is MASTER${took == null ? "" : ` after ${Math.round(took)} ms`}.`,
-        ...(connections ? [connections] : []),
-      ];
-    },
-  });
-}
-
-/**
- * Ends what a switchover left behind.
- * @param {string} instance
- */
-export function standForward(instance) {
-  propose({
-    title: `End the drain of ${instance}`,
-    command: () => `sluice switchover ${quoted(instance)} --back`,
-    plan: async () => [`If it has the higher priority, this director becomes MASTER of ${instance} again.`],
-    carryOut: async () => {
-      const { reason } = await ask("/api/v1/switchover", { method: "POST", body: { instance, back: true } });
-      return [reason ?? "This director may preempt again."];
+    title: back ? `End the drain of ${instance}` : `Switch over ${instance}`,
+    command: () => `sluice switchover ${quoted(instance)}${back ? " --back" : ""}`,
+    scope: () => [`This ${back ? "undrains" : "drains"} the instance only on ${present().name}. It changes no director's configuration.`],
+    preview: async () => {
+      /** @type {import("./api").SwitchoverAnswer} */
+      const plan = await post("switchover", { ...body, dry_run: true });
+      const moved = plan.instances.join(", ");
+      return {
+        words: [
+          ...(back
+            ? [`If it has the higher priority, this director becomes MASTER of ${moved} again.`]
+            : [`${nameAt(present(), plan.successor)} becomes MASTER of ${moved}, and takes over the addresses.`, undo]),
+          ...remarks(plan),
+        ],
+        send: async () => {
+          /** @type {import("./api").SwitchoverAnswer} */
+          const answer = await post("switchover", body);
+          const took = answer.took_ms == null ? "" : ` after ${Math.round(answer.took_ms)} ms`;
+          const result = back ? "This director may preempt again." : `${nameAt(present(), answer.master)} is MASTER${took}.`;
+          return [...(answer.reason ? [] : [result]), ...remarks(answer)];
+        },
+        verify: async () => {
+          const { vrrp } = /** @type {import("./api").StatusReport} */ (await ask("/api/v1/status"));
+          const now = vrrp.find(({ name }) => name === instance);
+          const applied = back ? now && !now.stands_back_since : now?.stands_back_since && now.state !== "MASTER";
+          return applied ? [`${instance} is ${now?.state} on this director.`, ...(back ? [] : [undo])] : null;
+        },
+      };
     },
   });
 }
@@ -142,36 +138,38 @@ export function reload() {
   propose({
     title: "Reload",
     command: () => "sluice reload",
-    plan: async () => {
-      const { changes, overridden, refused } = /** @type {import("./api").DiffAnswer} */ (await ask("/api/v1/diff"));
-      if (refused) throw new Error(refused);
-      return [...(changes.length ? changes : ["The file matches the active configuration: nothing changes."]), ...overridden];
+    scope: () => onlyHere(present(), "sluice apply FILE --all"),
+    preview: async () => {
+      const find = await watchEvents();
+      /** @type {import("./api").DiffAnswer} */
+      const diff = await ask("/api/v1/diff");
+      return {
+        words: ofDiff(diff),
+        send: async () => ofReload(await post("reload", { basis: diff.basis })),
+        verify: () => find(diff.changes),
+      };
     },
-    carryOut: async () => told(await ask("/api/v1/reload", { method: "POST" })),
   });
 }
 
-/** Brings the configuration before the present one back. */
+/** Brings the configuration before the present one back, or discards the edits that are not loaded. */
 export function rollBack() {
   propose({
     title: "Roll back",
     command: () => "sluice rollback",
-    plan: async () => [
-      "If a configuration is on trial, the trial ends and the previous configuration becomes active.",
-      `Otherwise the previous file is restored, and the current one is saved as ${overview.value?.config_file ?? "FILE"}.previous.`,
-      "If the file was edited since the last reload, it is first restored to the active configuration.",
-      "A second rollback returns to the newer configuration.",
-    ],
-    carryOut: async () => told(await ask("/api/v1/rollback", { method: "POST" })),
+    scope: () => onlyHere(present(), "sluice rollback --all"),
+    preview: async () => {
+      const find = await watchEvents();
+      /** @type {import("./api").ReloadAnswer} */
+      const plan = await post("rollback", { dry_run: true });
+      return {
+        words: ofReload(plan),
+        send: async () => ofReload(await post("rollback", { basis: plan.basis })),
+        verify: () => find(plan.changes),
+      };
+    },
   });
 }
-
-/** @param {import("./api").ReloadAnswer} answer */
-const told = ({ generation, config_file: file, changes, file_faults: faults }) => [
-  `Generation ${generation}${file ? ` of ${file}` : ""} is active.`,
-  ...(changes.length ? changes : ["Nothing changed."]),
-  ...faults,
-];
 
 /**
  * Ends what was changed over the file.

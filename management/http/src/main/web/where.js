@@ -10,7 +10,7 @@ addEventListener("hashchange", () => {
   if (place.value.view === view && place.value.name === name) return;
   // Another page for the eyes: it begins at the top, for a screen reader too.
   scrollTo(0, 0);
-  document.getElementById("main")?.focus();
+  document.getElementById("main")?.focus({ preventScroll: true });
 });
 
 /**

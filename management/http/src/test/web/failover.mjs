@@ -70,7 +70,7 @@ async function setWeight(page, weight, { local = false } = {}) {
   await dialog.getByRole("spinbutton").fill(String(weight));
   await dialog.getByRole("checkbox", { name: "On this director only" }).setChecked(local);
   await dialog.getByRole("button", { name: "Set the weight" }).click();
-  await dialog.getByRole("button", { name: "Close" }).waitFor();
+  await dialog.getByRole("heading", { name: /^Done/ }).waitFor();
   const text = await dialog.innerText();
   await page.keyboard.press("Escape");
   await page.getByText(`weight ${weight}`).first().waitFor();

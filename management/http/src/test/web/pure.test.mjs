@@ -1,9 +1,11 @@
 // The page's logic, without a browser: node --test management/http/src/test/web/pure.test.mjs
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { evidenceOf, ofReload } from "../../main/web/pure/answers.js";
 import { outcomes, reasons, served } from "../../main/web/pure/clients.js";
 import { census } from "../../main/web/pure/census.js";
 import { curve, marks } from "../../main/web/pure/curve.js";
+import { hostAndPort, searchOf } from "../../main/web/pure/filter.js";
 import { changed, whole } from "../../main/web/pure/news.js";
 import { filtered, sorted } from "../../main/web/pure/order.js";
 import { bySite, scopeOf } from "../../main/web/pure/peers.js";
@@ -558,4 +560,35 @@ test("before a change, the operator learns which directors it will reach", () =>
   assert.match(scope(true, true, there), /this director only, and not to lb2/);
   assert.equal(scope(true, false, there), "This change is shared with the other directors.");
   assert.match(scope(true, false, DOWN), /lb2 does not answer, and will get the change when it returns/);
+});
+
+test("a trace takes an endpoint as the tables show it", () => {
+  for (const [text, host, port] of [
+    ["web1 (192.0.2.21:80)", "192.0.2.21", "80"],
+    ["192.0.2.10:80 tcp", "192.0.2.10", "80"],
+    ["[2001:db8::1]:443/udp", "2001:db8::1", "443"],
+    ["2001:db8::80", "2001:db8::80", ""],
+    ["192.0.2.0/24", "192.0.2.0/24", ""],
+  ]) {
+    assert.deepEqual(hostAndPort(text), { host, port });
+  }
+  assert.equal(searchOf("-web-1 up -db"), "web-1 up db");
+});
+
+test("only an event with the previewed changes proves an order", () => {
+  const proves = (changes, cause, type = "services_changed") => evidenceOf(changes, [{ type, cause, text: "" }]) !== null;
+  assert.ok(proves(["a", "b"], "a, b"));
+  assert.ok(proves([..."abcdefg"], "a, b, c, d, e and 2 more"));
+  assert.ok(!proves([..."abcdefg"], "a, b, c, d, e and 3 more"));
+  assert.ok(!proves(["weight 6"], "weight 60"));
+  assert.ok(!proves(["a"], "a, b"));
+  assert.ok(!proves([], "a", "configuration_accepted"));
+  assert.ok(!proves(["a"], "a", "configuration_rejected"));
+});
+
+test("a result warns of new errors, and of a rollback that leaves the configuration active", () => {
+  const warnings = (more) => ofReload({ generation: 2, changes: ["x"], file_faults: [], new_errors: [], ...more }).flatMap((one) => one.warning ?? []);
+  assert.deepEqual(warnings({ active: "The earlier one is active." }), []);
+  assert.deepEqual(warnings({ active: "It stays active.", changes: [] }), ["It stays active."]);
+  assert.deepEqual(warnings({ new_errors: ["wieght is unknown"] }), ["New error: wieght is unknown"]);
 });

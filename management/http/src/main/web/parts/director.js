@@ -45,6 +45,7 @@ function Director({ director, index, entries }) {
     <div class="head">
       <strong>${nameOf(director)}</strong>
       <span class="quiet">${director.here ? "this director" : nameOf(director) === director.address ? "" : director.address}</span>
+      ${director.drained && html`<span class="end"><${State} tone="warn" word="drained" /></span>`}
       ${down && html`<span class="end"><${State} tone="bad" word="no answer" /></span>`}
     </div>
     ${down && director.state && html`<p>${director.state.text}</p>`}

@@ -1,8 +1,9 @@
 // Which director this is, the views, and how old what they show is.
-import { away, busy, clock, heardAt, locked, overview, signOut, visitor } from "../daemon.js";
+import { away, busy, clock, heardAt, locked, overview, stale } from "../daemon.js";
 import { html } from "../html.js";
 import { link } from "../pure/place.js";
 import { lasting } from "../pure/words.js";
+import { expired, leaving, signOut, visitor } from "../session.js";
 import { place } from "../where.js";
 import { helping } from "../keys.js";
 import { signingIn } from "./sign-in.js";
@@ -28,22 +29,35 @@ export function Header() {
       <${Who} />
       <button type="button" class="plain" aria-label="Help" title="Keyboard shortcuts and legend (?)" onClick=${() => (helping.value = true)}>?</button>
     </header>
-    <${Away} />`;
+    <div class="banners"><${Away} /><${SignedOut} /></div>`;
 }
 
-function Age() {
-  if (!overview.value || locked.value || away.value) return null;
-  const seconds = Math.max(0, Math.round((clock.value - heardAt.value) / 1000));
-  return html`<span class="age quiet">${seconds < 8 ? "up to date" : `updated ${lasting(seconds)} ago`}</span>`;
-}
+const Age = () => overview.value && !locked.value && !stale.value && !expired.value && html`<span class="age quiet">up to date</span>`;
 
 /** It stands where nobody overlooks it: all below is history. */
 function Away() {
-  if (!away.value || !overview.value) return null;
+  if (!stale.value || !overview.value || locked.value) return null;
+  const { name } = overview.value;
+  if (!away.value) {
+    return html`<div class="away late" role="alert"><strong>The data below may be out of date:</strong> ${stale.value}.</div>`;
+  }
   const seconds = (clock.value - heardAt.value) / 1000;
   return html`<div class="away" role="alert">
-    <strong>${busy.value ? `${overview.value.name} is busy: ${away.value}.` : `${overview.value.name} does not answer.`}</strong> ${" "}
+    <strong>${busy.value ? `${name} is busy: ${away.value}.` : `${name} does not answer.`}</strong> ${" "}
     <span>The data below is <span class="number" aria-hidden="true">${lasting(seconds)}</span><span class="visually-hidden">out of date</span><span aria-hidden="true"> old</span>. This page reconnects automatically.</span>
+  </div>`;
+}
+
+function SignedOut() {
+  if (leaving.value && stale.value) {
+    return html`<div class="away late" role="alert">
+      <strong>You are signed out in this browser.</strong> The daemon does not answer, so this page ends the session as soon as it is back.
+    </div>`;
+  }
+  if (!expired.value) return null;
+  return html`<div class="away late" role="alert">
+    <strong>You are no longer signed in:</strong> the token was revoked, the session has expired, or the daemon has restarted.${" "}
+    ${!locked.value && html`<button type="button" onClick=${() => (signingIn.value = true)}>Enter a token</button>`}
   </div>`;
 }
 
@@ -56,6 +70,6 @@ function Who() {
   }
   return html`<span class="who"
     ><span class="quiet">${name}${role === "read_only" ? " (read-only)" : ""}</span>
-    <button type="button" class="plain" onClick=${() => void signOut()}>Sign out</button></span
+    <button type="button" class="plain" onClick=${signOut}>Sign out</button></span
   >`;
 }

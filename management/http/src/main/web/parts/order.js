@@ -1,116 +1,113 @@
-// An order asks once, says what it will do, and shows the daemon's answer.
-import { signal } from "@preact/signals";
-import { useEffect, useState } from "preact/hooks";
-import { look, orders } from "../daemon.js";
+// The one dialog for orders: it asks once, says what will happen, and shows the daemon's answer.
+import { useLayoutEffect, useRef } from "preact/hooks";
 import { html } from "../html.js";
+import { close, confirm, order, showPreview } from "../ordering.js";
 import { count } from "../pure/words.js";
+import { mayRead } from "../session.js";
 import { Command } from "./copy.js";
 import { Dialog } from "./dialog.js";
+import { Locked } from "./locked.js";
 import { Mark } from "./marks.js";
 
-/**
- * @typedef {{seconds: number, then: "keep" | "reset", weight: number | undefined, local: boolean}} Options
- * seconds: a drain's deadline, 0 for none; weight: undefined while the field has no valid number
- *
- * @typedef {string | {warning: string}} Sentence
- *
- * @typedef {{
- *   title: string, drains?: {left: number}, weight?: number, shared?: boolean, command: (options: Options) => string,
- *   plan: (options: Options) => Promise<Sentence[]>, carryOut: (options: Options) => Promise<Sentence[]>
- * }} Proposal
- * command: the same for a terminal; left: open connections; weight: the present one, if it is to be
- *     changed; shared: whether it reaches other directors; plan, carryOut: answer with sentences, or fail with one
- */
-
-const proposed = signal(/** @type {Proposal | null} */ (null));
-
-/** @param {Proposal} proposal */
-export function propose(proposal) {
-  proposed.value = proposal;
-}
+/** @typedef {import("../ordering.js").Options} Options */
+/** @typedef {import("../ordering.js").Order} Order */
+/** @typedef {import("../ordering.js").Sentence} Sentence */
 
 /** @type {[string, number][]} */
 const DEADLINES = [
-  ["when the last connection closes", 0],
-  ["after 1 minute", 60],
-  ["after 10 minutes", 600],
-  ["after 1 hour", 3600],
+  ["until they close", 0],
+  ["at most 1 minute", 60],
+  ["at most 10 minutes", 600],
+  ["at most 1 hour", 3600],
 ];
 
-/** @typedef {{words: Sentence[], error: string}} Said */
+export const OrderDialog = () => order.value && !order.value.hidden && html`<${Ask} ...${order.value} />`;
 
-export const OrderDialog = () => proposed.value && html`<${Ask} key=${proposed.value.title} proposal=${proposed.value} />`;
-
-/** @param {{proposal: Proposal}} props */
-function Ask({ proposal }) {
-  const { title, drains, weight, shared, command, plan, carryOut } = proposal;
-  const [options, setOptions] = useState(/** @type {Options} */ ({ seconds: 0, then: "reset", weight, local: false }));
-  const [planned, setPlanned] = useState(/** @type {Said | null} */ (null));
-  const [done, setDone] = useState(/** @type {Said | null} */ (null));
-  const [busy, setBusy] = useState(false);
-  useEffect(() => {
-    let current = true;
-    setPlanned(null);
-    if (weight !== undefined && options.weight === undefined) setPlanned({ words: [], error: "Enter a whole number, 0 or higher." });
-    else void said(plan(options)).then((words) => current && setPlanned(words));
-    return () => {
-      current = false;
-    };
-  }, [options]);
-  const close = () => (proposed.value = null);
-  const order = async () => {
-    setBusy(true);
-    setDone(await said(carryOut(options)));
-    orders.value++;
-    void look();
-  };
-  if (done) {
-    return html`<${Dialog} key="done" title=${done.error ? "Failed" : done.words.some((one) => typeof one !== "string") ? "Done, with warnings" : "Done"} close=${close}>
-      <${Words} said=${done} />
-      <div class="buttons"><button type="button" class="main" autofocus onClick=${close}>Close</button></div>
-    <//>`;
+/**
+ * What the dialog says at each stage, and what its main button does.
+ * @param {Order} order
+ * @returns {{heading?: string, note?: string, button: string, run?: () => unknown}}
+ */
+function describe({ proposal, options, stage, words }) {
+  switch (stage) {
+    case "invalid":
+      return { button: proposal.title };
+    case "asking":
+      return { note: "Asking the daemon …", button: proposal.title };
+    case "ready":
+      return { button: proposal.title, run: confirm };
+    case "refused":
+      return { button: "Check again", run: () => showPreview(proposal, options) };
+    case "sending":
+      return { note: "The order was sent, and cannot be canceled. If you close this dialog, it returns with the result.", button: "Waiting …" };
+    case "unknown":
+      return { heading: "Result unknown", note: `“${proposal.title}” may have been applied. This page is finding out.`, button: "Send again" };
+    case "missing":
+      return { heading: "Not applied", note: "The answer was lost, and the daemon has not applied this order so far:", button: "Send again", run: confirm };
+    case "failed":
+      return { heading: "Failed", button: "Close", run: close };
+    case "done":
+      return { heading: words.every((one) => typeof one === "string") ? "Done" : "Done, with warnings", button: "Close", run: close };
   }
-  return html`<${Dialog} title=${title} close=${close}>
-    ${drains && html`<${DrainOptions} left=${drains.left} options=${options} set=${setOptions} />`}
-    ${weight !== undefined && html`<${WeightField} initial=${weight} set=${(/** @type {number | undefined} */ next) => setOptions({ ...options, weight: next })} />`}
-    ${shared && html`<label><input type="checkbox" checked=${options.local} onChange=${() => setOptions({ ...options, local: !options.local })} /> On this director only</label>`}
-    <${Words} said=${planned ?? { words: ["…"], error: "" }} />
-    <p class="quiet"><${Command} text=${command(options)} /></p>
-    <div class="buttons">
-      <button type="button" onClick=${close}>Cancel</button>
-      <button type="button" class="main" disabled=${busy || !planned || planned.error !== ""} onClick=${order}>
-        ${busy ? "…" : title}
-      </button>
-    </div>
+}
+
+/** @param {Order} now */
+function Ask(now) {
+  const { proposal, options, stage, words, conflict } = now;
+  const { heading = proposal.title, note, button, run } = describe(now);
+  const previews = ["invalid", "asking", "ready", "refused"].includes(stage);
+  const form = useRef(/** @type {HTMLFormElement | null} */ (null));
+  const focus = (/** @type {string} */ selector) => /** @type {HTMLElement | null | undefined} */ (form.current?.querySelector(selector))?.focus();
+  // After a surprise, a second Enter must not confirm what nobody has read.
+  const surprised = Boolean(conflict) || stage === "missing";
+  useLayoutEffect(() => focus(surprised ? ".dismiss" : "[autofocus]"), [previews || stage, surprised]);
+  const submit = (/** @type {SubmitEvent} */ event) => {
+    event.preventDefault();
+    run?.();
+  };
+  const set = (/** @type {Partial<Options>} */ changed) => showPreview(proposal, { ...options, ...changed }, conflict);
+  return html`<${Dialog} title=${heading} close=${close}>
+    <form ref=${form} novalidate onSubmit=${submit}>
+      ${previews && html`<${Fields} proposal=${proposal} options=${options} set=${set} />`}
+      <div role="status">
+        <${Words}
+          words=${[
+            ...(conflict ? [{ warning: `Nothing was applied: ${conflict}` }, "This is the new preview:"] : []),
+            ...(note ? [note] : []),
+            ...words,
+            ...(previews || stage === "done" ? proposal.scope(options) : []),
+          ]}
+        />
+      </div>
+      ${!mayRead.value && run !== close && html`<${Locked} what="the daemon's answer" />`}
+      ${previews && html`<p class="quiet"><${Command} text=${proposal.command(options)} /></p>`}
+      <div class="buttons">
+        ${run !== close && html`<button type="button" class="dismiss" onClick=${close}>${previews ? "Cancel" : "Close"}</button>`}
+        <button class="main" autofocus aria-disabled=${!run}>${button}</button>
+      </div>
+    </form>
   <//>`;
 }
 
-/**
- * @param {Promise<Sentence[]>} answer
- * @returns {Promise<Said>}
- */
-const said = (answer) =>
-  answer.then(
-    (words) => ({ words, error: "" }),
-    (error) => ({ words: [], error: error.message }),
-  );
-
-/** @param {{initial: number, set: (weight: number | undefined) => void}} props */
-function WeightField({ initial, set }) {
+/** @param {Pick<Order, "proposal" | "options"> & {set: (changed: Partial<Options>) => void}} props */
+function Fields({ proposal: { drains, weight, shared }, options, set }) {
   const read = (/** @type {Event} */ event) => {
     const field = /** @type {HTMLInputElement} */ (event.target);
-    set(field.validity.valid ? field.valueAsNumber : undefined);
+    set({ weight: field.validity.valid ? field.valueAsNumber : undefined });
   };
-  return html`<label>Weight <input type="number" min="0" step="1" required autofocus defaultValue=${initial} onInput=${read} /></label>`;
+  const initial = useRef(options.weight).current;
+  return html`${drains && html`<${DrainOptions} left=${drains.left} options=${options} set=${set} />`}
+    ${weight !== undefined && html`<label>Weight <input type="number" min="0" step="1" required autofocus defaultValue=${initial} onInput=${read} /></label>`}
+    ${shared && html`<label><input type="checkbox" checked=${options.local} onChange=${() => set({ local: !options.local })} /> On this director only</label>`}`;
 }
 
-/** @param {{left: number, options: Options, set: (options: Options) => void}} props */
+/** @param {{left: number, options: Options, set: (changed: Partial<Options>) => void}} props */
 function DrainOptions({ left, options, set }) {
   const value = (/** @type {Event} */ event) => /** @type {HTMLSelectElement} */ (event.target).value;
-  return html`<p>${left ? `The server has ${count(left, "open connection")}.` : "The server has no open connections."}</p>
+  return html`<p>The server has ${left ? count(left, "open connection") : "no open connections"}. It stays drained until you undrain it.</p>
     <label>
-      The drain ends
-      <select onChange=${(/** @type {Event} */ event) => set({ ...options, seconds: Number(value(event)) })}>
+      Open connections may last
+      <select value=${options.seconds} onChange=${(/** @type {Event} */ event) => set({ seconds: Number(value(event)) })}>
         ${DEADLINES.map(([text, seconds]) => html`<option value=${seconds}>${text}</option>`)}
       </select>
     </label>
@@ -118,7 +115,7 @@ function DrainOptions({ left, options, set }) {
       options.seconds > 0 &&
       html`<label>
         Remaining connections are then
-        <select onChange=${(/** @type {Event} */ event) => set({ ...options, then: /** @type {"keep" | "reset"} */ (value(event)) })}>
+        <select value=${options.remaining} onChange=${(/** @type {Event} */ event) => set({ remaining: /** @type {"keep" | "reset"} */ (value(event)) })}>
           <option value="reset">reset</option>
           <option value="keep">kept</option>
         </select>
@@ -126,11 +123,11 @@ function DrainOptions({ left, options, set }) {
     }`;
 }
 
-/** @param {{said: Said}} props */
-const Words = ({ said: { words, error } }) =>
-  html`<div role="status">
-    ${error && html`<p class="bad">${error}</p>`}
-    <ul class="words">
-      ${words.map((one) => (typeof one === "string" ? html`<li>${one}</li>` : html`<li class="caution"><${Mark} tone="warn" /> ${one.warning}</li>`))}
-    </ul>
-  </div>`;
+/** @param {{words: Sentence[]}} props */
+export const Words = ({ words }) =>
+  html`<ul class="words">
+    ${words.map((one) => {
+      if (typeof one === "string") return html`<li>${one}</li>`;
+      return "error" in one ? html`<li class="bad">${one.error}</li>` : html`<li class="caution"><${Mark} tone="warn" /> ${one.warning}</li>`;
+    })}
+  </ul>`;

@@ -1,13 +1,14 @@
 // The servers of one service, with what their checks say and what an administrator may do.
 import { useState } from "preact/hooks";
 import { useAnswer } from "../answers.js";
-import { daemonNow, mayChange, overview } from "../daemon.js";
+import { daemonNow, overview } from "../daemon.js";
 import { html } from "../html.js";
 import { changeServer, changeWeight } from "../orders.js";
 import { link } from "../pure/place.js";
 import { rate } from "../pure/rates.js";
 import { checksHealth, drainNote, firstServers, ofReal } from "../pure/servers.js";
 import { ago, endpoint, lasting, millis, short, whole } from "../pure/words.js";
+import { mayChange } from "../session.js";
 import { Copy } from "./copy.js";
 import { State } from "./marks.js";
 

@@ -1,8 +1,8 @@
 // A token opens what not everybody may see or do.
 import { signal } from "@preact/signals";
 import { useState } from "preact/hooks";
-import { signIn } from "../daemon.js";
 import { html } from "../html.js";
+import { signIn } from "../session.js";
 import { Command } from "./copy.js";
 import { Dialog } from "./dialog.js";
 

@@ -1,22 +1,12 @@
 // The text of the active configuration.
-import { useEffect, useState } from "preact/hooks";
 import { useAnswer } from "../answers.js";
 import { overview } from "../daemon.js";
 import { html } from "../html.js";
 import { whole } from "../pure/words.js";
-import { place } from "../where.js";
-import { Field } from "./field.js";
-
-/** Milliseconds after the last keystroke: a search reads the whole configuration. */
-const TYPING_PAUSE = 300;
+import { Field, useTyped } from "./field.js";
 
 export function Source() {
-  const typed = (place.value.query.filter ?? "").trim();
-  const [search, setSearch] = useState(typed);
-  useEffect(() => {
-    const timer = setTimeout(setSearch, TYPING_PAUSE, typed);
-    return () => clearTimeout(timer);
-  }, [typed]);
+  const search = useTyped("filter");
   const path = `/api/v1/configuration${search ? `?search=${encodeURIComponent(search)}` : ""}`;
   const { answer, error } = useAnswer(path, { key: `${overview.value?.pid} ${overview.value?.generation}` });
   const text = /** @type {import("../api").ActiveConfiguration | null} */ (answer);

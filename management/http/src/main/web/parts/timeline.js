@@ -1,9 +1,13 @@
 // A list of events, the newest first.
+import { hears } from "../events.js";
 import { html } from "../html.js";
-import { Mark } from "./marks.js";
+import { Mark, State } from "./marks.js";
 import { Moment } from "./strip.js";
 
 /** @typedef {import("../api").Event} Event */
+
+/** Stands beside every list of live events, which would otherwise freeze unnoticed. */
+export const Disconnected = () => hears.value === false && html`<p><${State} tone="warn" word="disconnected, retrying" /></p>`;
 
 /** @param {{events: Event[]}} props the oldest first */
 export const Timeline = ({ events }) =>

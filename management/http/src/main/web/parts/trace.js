@@ -1,18 +1,19 @@
 // Packets as the plane sees them, each with its verdict, while somebody watches.
 import { useEffect, useRef, useState } from "preact/hooks";
-import { ask } from "../daemon.js";
+import { ask } from "../fetch.js";
 import { html } from "../html.js";
+import { hostAndPort } from "../pure/filter.js";
 import { isDropped } from "../pure/states.js";
-import { labelled, whole } from "../pure/words.js";
-import { place } from "../where.js";
+import { labelled, quoted, whole } from "../pure/words.js";
 import { Copy } from "./copy.js";
-import { Field } from "./field.js";
+import { Field, useTyped } from "./field.js";
 import { Mark } from "./marks.js";
 import { Moment } from "./strip.js";
 
 /** @typedef {import("../api").TraceAnswerPacket} Packet */
 
 const MOST = 200;
+const RETRY = 2000;
 
 export function Trace() {
   const [watches, setWatches] = useState(false);
@@ -20,36 +21,42 @@ export function Trace() {
   const [verdict, setVerdict] = useState("");
   const [error, setError] = useState("");
   const seen = useRef(0);
-  const [host, port] = ["host", "port"].map((name) => (place.value.query[name] ?? "").trim());
+  const { host, port: pasted } = hostAndPort(useTyped("host"));
+  const port = useTyped("port") || pasted;
   useEffect(() => {
+    setError("");
     if (!watches) return;
     let current = true;
-    setError("");
+    let after = "";
+    setPackets([]);
+    setVerdict("");
+    // A failure does not end the trace: it continues when the filter is valid, or the daemon is back.
     const watch = async () => {
-      let after = "";
-      while (current) {
-        const words = new URLSearchParams(
-          Object.entries({ host, port, after, count: "100", seconds: "2" }).filter(([, value]) => value),
-        );
-        const answer = await ask(`/api/v1/trace?${words}`);
+      if (!current) return;
+      const words = new URLSearchParams(Object.entries({ host, port, after, count: "100", seconds: "2" }).filter(([, value]) => value));
+      try {
+        const answer = await ask(`/api/v1/trace?${words}`, { waits: true });
         if (!current) return;
         after = String(answer.last);
         const fresh = answer.packets.map((/** @type {Packet} */ one) => ({ ...one, n: seen.current++ })).reverse();
         if (fresh.length) setPackets((old) => [...fresh, ...old].slice(0, MOST));
+        setError("");
+        void watch();
+      } catch (failure) {
+        const { message, definite } = /** @type {import("../fetch.js").Refused} */ (failure);
+        if (current) setError(message);
+        after = "";
+        if (!definite) setTimeout(watch, RETRY);
       }
     };
-    watch().catch((refused) => {
-      if (!current) return;
-      setError(refused.message);
-      setWatches(false);
-    });
+    void watch();
     return () => {
       current = false;
     };
   }, [watches, host, port]);
   const verdicts = Map.groupBy(packets, (one) => one.verdict);
   const shown = verdict ? (verdicts.get(verdict) ?? []) : packets;
-  const words = `sluice trace${host ? ` --host ${host}` : ""}${port ? ` --port ${port}` : ""}`;
+  const words = `sluice trace${host ? ` --host ${quoted(host)}` : ""}${port ? ` --port ${port}` : ""}`;
   return html`<section class="trace" aria-labelledby="trace">
     <div class="bar">
       <h2 id="trace">Packets<${Copy} text=${words} /></h2>
@@ -66,7 +73,7 @@ export function Trace() {
       </span>
     </div>
     ${error && html`<p class="bad" role="alert">${error}</p>`}
-    ${watches && packets.length === 0 && html`<p class="quiet" role="status">No packets yet.</p>`}
+    ${watches && !error && packets.length === 0 && html`<p class="quiet" role="status">No packets yet.</p>`}
     ${
       shown.length > 0 &&
       html`<div class="scroll" tabindex="0" role="region" aria-label="The packets"><table class="plain-table">

@@ -1,6 +1,6 @@
 // What needs a human, above everything else: the first few alerts, and all of them when somebody asks.
 import { useState } from "preact/hooks";
-import { away, daemonNow, overview } from "../daemon.js";
+import { daemonNow, overview, stale } from "../daemon.js";
 import { html } from "../html.js";
 import { lineOf, linkOf, toneOf, troubles } from "../pure/trouble.js";
 import { ago, quoted, whole } from "../pure/words.js";
@@ -17,7 +17,7 @@ export function Warnings() {
   const all = troubles(now);
   if (all.length === 0) {
     // An old answer without alerts says nothing about the present.
-    if (away.value) return null;
+    if (stale.value) return null;
     return html`<section class="calm" aria-label=${LABEL}><p>No alerts.</p></section>`;
   }
   const more = all.length - FIRST;

@@ -1,6 +1,6 @@
 // Which server a client would get, and why: for the caller who says that it does not work.
 import { useState } from "preact/hooks";
-import { ask } from "../daemon.js";
+import { ask } from "../fetch.js";
 import { html } from "../html.js";
 import { link } from "../pure/place.js";
 import { labelled, quoted } from "../pure/words.js";

@@ -1,5 +1,7 @@
 // Which services come first, and which a filter leaves.
+import { matcher } from "./filter.js";
 import { ofService, rank } from "./states.js";
+import { endpoint } from "./words.js";
 
 /** @typedef {import("../api").OverviewService} Service */
 /** @typedef {import("./rates.js").Rate} Rate */
@@ -43,23 +45,21 @@ function wrong(service) {
 const load = (packets) => (packets ? Math.round(Math.log2(packets + 1)) : 0);
 
 /**
- * The services that a filter means. Its words must all be there: a part of the name, a state, a
- * scheduler or a mode. A word after "-" must not.
+ * The services that a filter means: by a part of their name or of a server's, a state, a scheduler or a mode.
  * @param {Service[]} services
  * @param {string} filter
  * @param {Set<string>} [open] stay, whatever they become: somebody works on them
+ * @param {import("../api").ServerEntry[]} [servers] those that contain a word of the filter
  */
-export function filtered(services, filter, open = new Set()) {
-  const words = filter.toLowerCase().split(/\s+/).filter(Boolean);
-  if (words.length === 0) return services;
+export function filtered(services, filter, open = new Set(), servers = []) {
+  if (!filter.trim()) return services;
+  const matches = matcher(filter);
+  const byService = Map.groupBy(servers, (one) => one.service);
   return services.filter((service) => {
     if (open.has(service.name)) return true;
     const text =
       `${service.service_name ?? ""} ${service.name} ${ofService(service).word} ${service.state} ${service.scheduler} ${service.mode}` +
       (service.draining ? " draining" : "");
-    const lower = text.toLowerCase();
-    return words.every((word) =>
-      word.length > 1 && word.startsWith("-") ? !lower.includes(word.slice(1)) : lower.includes(word),
-    );
+    return matches([text, ...(byService.get(`${endpoint(service.vip, service.port)}/${service.protocol}`) ?? []).map((one) => one.label)].join(" "));
   });
 }

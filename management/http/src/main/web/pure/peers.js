@@ -101,3 +101,20 @@ export function scopeOf({ directors, shares_changes: shared }, local) {
     ...down.map((one) => `${nameOf(one)} does not answer, and will get the change when it returns.`),
   ];
 }
+
+/**
+ * The scope of an order that never reaches the other directors.
+ * @param {Pick<Overview, "name" | "directors">} overview
+ * @param {string} command does the same on all directors
+ */
+export const onlyHere = ({ name, directors }, command) => [
+  `This applies only to this director, ${name}.${directors.length > 1 ? ` For all directors, run '${command}'.` : ""}`,
+];
+
+/**
+ * The name of the director with an address, to begin a sentence.
+ * @param {Pick<Overview, "directors">} overview
+ * @param {string | null} address
+ */
+export const nameAt = ({ directors }, address) =>
+  (address && directors.find((one) => one.address === address)?.name) ?? address ?? "Another director";

@@ -218,6 +218,7 @@ function placeOf(directors, address) {
     away_since: null,
     state: null,
     election: null,
+    drained: false,
     here: false,
     answers: false,
     silent: true,
@@ -329,6 +330,7 @@ export function ofDirector(director) {
   if (isDown(director)) return "bad";
   if (!director.answers) return "off";
   const tones = director.instances.map((instance) => ofInstance(instance.state));
+  if (director.drained) tones.push("warn");
   const { state } = director;
   if (state) tones.push(ofSync(state).tone, ofDrift(state).tone, ...(state.problem_groups ?? []).map(toneOf));
   return worst(tones) === "bad" ? "bad" : worst(tones) === "warn" ? "warn" : "ok";

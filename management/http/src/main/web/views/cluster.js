@@ -1,6 +1,6 @@
 // The landing page: headline figures, the path from each VIP to its servers, traffic and events.
 import { useEffect, useMemo } from "preact/hooks";
-import { mayRead, overview, serviceRates } from "../daemon.js";
+import { overview, serviceRates } from "../daemon.js";
 import { events, startEvents } from "../events.js";
 import { html } from "../html.js";
 import { Chart } from "../parts/chart.js";
@@ -10,11 +10,12 @@ import { Fleet } from "../parts/fleet.js";
 import { Lines } from "../parts/lines.js";
 import { Mark, State } from "../parts/marks.js";
 import { PoolCard } from "../parts/pool.js";
-import { Timeline } from "../parts/timeline.js";
+import { Disconnected, Timeline } from "../parts/timeline.js";
 import { instanceRows, picture } from "../pure/picture.js";
 import { link } from "../pure/place.js";
 import { totals } from "../pure/totals.js";
 import { count, short } from "../pure/words.js";
+import { mayRead } from "../session.js";
 
 /** @typedef {import("../pure/picture.js").Entry} Entry */
 
@@ -110,6 +111,7 @@ function RecentEvents() {
   useEffect(startEvents, []);
   return html`<section aria-labelledby="recent">
     <h2 id="recent">Recent events <a class="aside" href=${link("live")}>All events</a></h2>
+    <${Disconnected} />
     <${Timeline} events=${events.value.slice(-RECENT_EVENTS)} />
   </section>`;
 }

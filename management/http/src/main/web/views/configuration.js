@@ -1,7 +1,7 @@
 // The active configuration, and how the overrides, the file and the other directors differ from it.
 import { useEffect } from "preact/hooks";
 import { useAnswer } from "../answers.js";
-import { daemonNow, mayChange, mayRead, overview } from "../daemon.js";
+import { daemonNow, overview } from "../daemon.js";
 import { events, startEvents } from "../events.js";
 import { html } from "../html.js";
 import { reload, reset, rollBack } from "../orders.js";
@@ -9,11 +9,15 @@ import { Copy } from "../parts/copy.js";
 import { Drift } from "../parts/drift.js";
 import { Locked } from "../parts/locked.js";
 import { Mark, State } from "../parts/marks.js";
+import { Words } from "../parts/order.js";
 import { Source } from "../parts/source.js";
 import { Moment } from "../parts/strip.js";
 import { Subject } from "../parts/subject.js";
-import { Timeline } from "../parts/timeline.js";
+import { Disconnected, Timeline } from "../parts/timeline.js";
+import { ofDiff } from "../pure/answers.js";
+import { onlyHere } from "../pure/peers.js";
 import { ago } from "../pure/words.js";
+import { mayChange, mayRead } from "../session.js";
 
 /** @typedef {import("../api").ServiceOverride} Override */
 
@@ -50,7 +54,7 @@ export function Configuration() {
           ${faults.length > 0 && html`<ul class="signs">${faults.map((problem) => html`<${Fault} problem=${problem} />`)}</ul>`}
         </section>
         <${Overrides} overrides=${status?.overrides ?? []} />
-        ${mayRead.value && html`<${Drift} /><${Difference} edited=${edited} /><${Past} />`}
+        ${mayRead.value && html`<${Drift} /><${Difference} /><${Past} />`}
       </div>
       ${mayRead.value ? html`<${Source} />` : html`<${Locked} what="the configuration, drift, and who changed what" />`}
     </div>
@@ -101,9 +105,9 @@ function words({ weight, admin, added, removed, deadline }) {
   return html`${all.filter(Boolean).join(", ")}${deadline && html` until <${Moment} at=${deadline} />`}`;
 }
 
-/** @param {{edited: string[]}} props */
-function Difference({ edited }) {
-  const { answer, error, again } = useAnswer("/api/v1/diff", { key: [overview.value?.generation, ...edited].join() });
+function Difference() {
+  const now = /** @type {import("../api").Overview} */ (overview.value);
+  const { answer, error, again } = useAnswer("/api/v1/diff");
   const diff = /** @type {import("../api").DiffAnswer | null} */ (answer);
   return html`<section aria-labelledby="diff">
     <div class="bar">
@@ -111,12 +115,7 @@ function Difference({ edited }) {
       <button type="button" onClick=${again}>Check again</button>
     </div>
     ${error && html`<p class="bad">${error.message}</p>`}
-    ${diff?.refused && html`<p class="bad">The daemon would reject the file: ${diff.refused}</p>`}
-    ${diff && !diff.refused && diff.changes.length === 0 && html`<p class="quiet">Nothing: the file matches the active configuration.</p>`}
-    <ul class="words">
-      ${diff?.changes.map((text) => html`<li>${text}</li>`)}
-      ${diff?.overridden.map((text) => html`<li class="quiet">${text}</li>`)}
-    </ul>
+    ${diff && html`<${Words} words=${[...ofDiff(diff), ...onlyHere(now, "sluice apply FILE --all")]} />`}
   </section>`;
 }
 
@@ -136,6 +135,7 @@ function Past() {
   const all = events.value.filter((one) => OF_CONFIGURATION.includes(one.type)).slice(-MOST_CHANGES);
   return html`<section aria-labelledby="past">
     <h2 id="past">Who changed what</h2>
+    <${Disconnected} />
     ${all.length === 0 && html`<p class="quiet">No changes are recorded.</p>`}
     <${Timeline} events=${all} />
   </section>`;

@@ -1,8 +1,8 @@
 // A VRRP instance: who is master, what decided it, and its last day.
 import { useAnswer } from "../answers.js";
-import { daemonNow, mayChange, overview } from "../daemon.js";
+import { daemonNow, overview } from "../daemon.js";
 import { html } from "../html.js";
-import { standForward, switchOver } from "../orders.js";
+import { switchOver } from "../orders.js";
 import { Command, Copy } from "../parts/copy.js";
 import { Mark } from "../parts/marks.js";
 import { Missing } from "../parts/missing.js";
@@ -13,6 +13,7 @@ import { periodOf, titleOf } from "../pure/period.js";
 import { ofInstance } from "../pure/states.js";
 import { summands } from "../pure/terms.js";
 import { ago, quoted, whole } from "../pure/words.js";
+import { mayChange } from "../session.js";
 import { place } from "../where.js";
 
 /** @typedef {import("../api").Why} WhyInstance */
@@ -37,12 +38,12 @@ export function Instance() {
       ${
         mayChange.value &&
         why.state === "MASTER" &&
-        html`<button type="button" onClick=${() => switchOver(why.instance)}>Switch over</button>`
+        html`<button type="button" onClick=${() => switchOver(why.instance, false)}>Switch over</button>`
       }
       ${
         mayChange.value &&
         vrrp?.stands_back_since &&
-        html`<button type="button" onClick=${() => standForward(why.instance)}>End drain</button>`
+        html`<button type="button" onClick=${() => switchOver(why.instance, true)}>End drain</button>`
       }
     </div>
     <p class="verdict">${capital(why.verdict)}</p>

@@ -1,17 +1,18 @@
 // What happens now: traffic, events, connections.
 import { useEffect, useMemo } from "preact/hooks";
 import { useAnswer } from "../answers.js";
-import { mayRead } from "../daemon.js";
-import { events, hears, missed, startEvents } from "../events.js";
+import { events, missed, startEvents } from "../events.js";
 import { html } from "../html.js";
 import { Chart } from "../parts/chart.js";
 import { call, Copy } from "../parts/copy.js";
-import { Field } from "../parts/field.js";
+import { Field, useTyped } from "../parts/field.js";
 import { Locked } from "../parts/locked.js";
-import { Timeline } from "../parts/timeline.js";
+import { Disconnected, Timeline } from "../parts/timeline.js";
 import { Trace } from "../parts/trace.js";
 import { census } from "../pure/census.js";
+import { matcher } from "../pure/filter.js";
 import { count, endpoint, lasting, whole } from "../pure/words.js";
+import { mayRead } from "../session.js";
 import { place, setQuery } from "../where.js";
 
 /** @typedef {import("../api").IpvsTableConnection} Connection */
@@ -33,17 +34,19 @@ export function Live() {
 }
 
 function Events() {
-  const filter = (place.value.query.filter ?? "").trim().toLowerCase();
+  const filter = (place.value.query.filter ?? "").trim();
   const all = events.value;
-  const shown = useMemo(
-    () => all.filter((one) => `${one.text} ${one.type}`.toLowerCase().includes(filter)).slice(-MOST_EVENTS),
-    [all, filter],
-  );
+  const shown = useMemo(() => {
+    const matches = matcher(filter);
+    return all
+      .filter((one) => matches([one.text, one.type, one.level, one.subject, one.service, one.service_name, one.real_name].join(" ")))
+      .slice(-MOST_EVENTS);
+  }, [all, filter]);
   return html`<section aria-labelledby="events">
     <div class="bar">
       <h2 id="events">Events<${Copy} text="sluice events" /></h2>
       <${Field} name="filter" label="Filter the events" />
-      ${!hears.value && html`<span class="quiet">disconnected, retrying</span>`}
+      <${Disconnected} />
     </div>
     ${missed.value > 0 && html`<p class="quiet">${count(missed.value, "older event")} can only be found in the log.</p>`}
     ${shown.length === 0 && html`<p class="quiet">${filter ? "No event matches." : "No events yet."}</p>`}
@@ -54,10 +57,9 @@ function Events() {
 }
 
 function Connections() {
-  const [client, virtual, server] = ["client", "virtual", "server"].map((name) => (place.value.query[name] ?? "").trim());
-  const words = new URLSearchParams(
-    Object.entries({ client, virtual, server, limit: String(SAMPLE) }).filter(([, value]) => value),
-  );
+  const fields = { client: useTyped("client"), virtual: useTyped("virtual"), server: useTyped("server"), state: useTyped("state") };
+  const filters = Object.entries(fields).filter(([, value]) => value);
+  const words = new URLSearchParams([...filters, ["limit", String(SAMPLE)]]);
   const path = `/api/v1/connections?${words}`;
   const { answer, error } = useAnswer(path);
   const page = /** @type {{connections: Connection[], next: string | null} | null} */ (answer);
@@ -71,17 +73,18 @@ function Connections() {
     </div>
     <div class="fields">
       <${Field} name="client" label="Client" />
-      <${Field} name="virtual" label="Virtual address" />
+      <${Field} name="virtual" label="Service" />
       <${Field} name="server" label="Server" />
+      <${Field} name="state" label="State" />
     </div>
-    ${error && html`<p class="bad">${error.message}</p>`}
-    ${page && all.length === 0 && html`<p class="quiet">None.</p>`}
+    ${error && html`<p class="bad" role=${error.definite ? "alert" : undefined}>${error.message}</p>`}
+    ${page && all.length === 0 && html`<p class="quiet">${filters.length ? "No connection matches." : "None."}</p>`}
     ${
       all.length > 0 &&
       html`<div class="shares">
           <${Shares} title="Entries by client" shares=${clients} of=${all.length} field="client" />
           <${Shares} title="Entries by server" shares=${servers} of=${all.length} field="server" names=${names} />
-          <${Shares} title="Entries by state" shares=${states} of=${all.length} />
+          <${Shares} title="Entries by state" shares=${states} of=${all.length} field="state" />
         </div>
         <table class="plain-table">
           <thead>
@@ -107,7 +110,7 @@ function Connections() {
 
 /**
  * Who has the most, as bars; a click is a filter.
- * @param {{title: string, shares: import("../pure/census.js").Share[], of: number, field?: string, names?: Map<string, string | null | undefined>}} props
+ * @param {{title: string, shares: import("../pure/census.js").Share[], of: number, field: string, names?: Map<string, string | null | undefined>}} props
  */
 const Shares = ({ title, shares, of, field, names }) =>
   html`<div>
@@ -116,7 +119,7 @@ const Shares = ({ title, shares, of, field, names }) =>
       ${shares.map(
         ({ name, n }) =>
           html`<li key=${name}>
-            ${field ? html`<button type="button" class="plain address" onClick=${() => setQuery({ [field]: name })}>${names?.get(name) ?? name}</button>` : html`<span>${name}</span>`}
+            <button type="button" class="plain address" onClick=${() => setQuery({ [field]: name })}>${names?.get(name) ?? name}</button>
             <meter min="0" max=${of} value=${n} aria-hidden="true"></meter>
             <span class="number">${whole(n)}</span>
           </li>`,

@@ -1,6 +1,6 @@
 // A service, and a server: why they are as they are, and their last day.
 import { useAnswer } from "../answers.js";
-import { daemonNow, mayChange, mayRead, overview } from "../daemon.js";
+import { daemonNow, overview } from "../daemon.js";
 import { html } from "../html.js";
 import { Axis } from "../parts/axis.js";
 import { Chart } from "../parts/chart.js";
@@ -18,6 +18,7 @@ import { link } from "../pure/place.js";
 import { checksHealth, drainNote, firstServers, ofReal } from "../pure/servers.js";
 import { elsewhere, ofServer, ofService } from "../pure/states.js";
 import { ago, count, endpoint, labelled, lasting, millis, quoted } from "../pure/words.js";
+import { mayChange, mayRead } from "../session.js";
 import { place } from "../where.js";
 
 /** @typedef {import("../api").Real} Real */

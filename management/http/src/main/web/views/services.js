@@ -1,11 +1,13 @@
 // All services in one dense list: what is wrong first, then the busiest.
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useAnswer } from "../answers.js";
 import { daemonNow, overview, serviceRates } from "../daemon.js";
 import { html } from "../html.js";
-import { Field } from "../parts/field.js";
+import { Field, useTyped } from "../parts/field.js";
 import { Servers, State } from "../parts/marks.js";
 import { ServerTable } from "../parts/servers.js";
 import { incomplete, reasons, served } from "../pure/clients.js";
+import { searchOf } from "../pure/filter.js";
 import { filtered, sorted } from "../pure/order.js";
 import { elsewhere, ofService, rank } from "../pure/states.js";
 import { windowOf } from "../pure/window.js";
@@ -18,6 +20,7 @@ import { place, setQuery } from "../where.js";
 /** Rows keep their order for so long, unless a state changes: nobody can click on what moves. */
 const SETTLED = 30_000;
 const SPARE = 8;
+const MOST_SERVERS = 10_000;
 
 export function Services() {
   const now = /** @type {import("../api").Overview} */ (overview.value);
@@ -25,7 +28,13 @@ export function Services() {
   const open = useMemo(() => new Set((place.value.query.open ?? "").split(",").filter(Boolean)), [place.value]);
   const load = settled(serviceRates.value);
   const all = useMemo(() => sorted(now.services, load), [now, load]);
-  const list = useMemo(() => filtered(all, filter, open), [all, filter, open]);
+  // The overview has no servers, so the daemon searches them.
+  const typed = useTyped("filter");
+  const path = `/api/v1/servers?${new URLSearchParams({ search: searchOf(typed), limit: String(MOST_SERVERS) })}`;
+  const { answer, error } = useAnswer(typed ? path : null, { key: `${now.started_at} ${now.generation}` });
+  const found = /** @type {{servers: import("../api").ServerEntry[], next: string | null} | null} */ (answer);
+  const searching = typed !== filter.trim() || (!found && !error);
+  const list = useMemo(() => filtered(all, filter, open, found?.servers), [all, filter, open, found]);
   const toggle = (/** @type {string} */ name) => {
     const next = new Set(open);
     if (!next.delete(name)) next.add(name);
@@ -34,12 +43,14 @@ export function Services() {
   return html`<section aria-labelledby="services">
     <div class="bar">
       <h1 id="services">Services</h1>
-      <${Field} name="filter" label="Filter the services" hint="Filter by name, address or state" found="found" />
+      <${Field} name="filter" label="Filter the services" hint="Filter by service, server or state" found="found" />
       <${Counts} services=${all} />
       <span id="found" class="quiet" role="status">
         ${filter ? `${whole(list.length)} of ${count(all.length, "service")}` : ""}
       </span>
     </div>
+    ${error && html`<p class="bad">The servers were not searched: ${error.message}</p>`}
+    ${found?.next && html`<p class="quiet">Only the first ${whole(MOST_SERVERS)} matching servers were searched.</p>`}
     ${now.rates_lack.length > 0 && html`<p class="quiet">${incomplete(now.rates_lack)}</p>`}
     ${
       all.length === 0
@@ -48,7 +59,7 @@ export function Services() {
           </p>`
         : list.length === 0
           ? html`<p class="empty">
-              Nothing matches “${filter}”.
+              ${searching ? "Searching the servers …" : `Nothing matches “${filter}”.`}
               <button type="button" onClick=${() => setQuery({ filter: "" })}>Show all</button>
             </p>`
           : html`<${List} list=${list} open=${open} toggle=${toggle} />`

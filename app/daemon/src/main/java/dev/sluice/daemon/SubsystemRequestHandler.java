@@ -306,6 +306,7 @@ final class SubsystemRequestHandler implements CommandTextProvider.DaemonState {
     return new OverviewReports(
         buildStatus(""),
         subsystems.vrrp.snapshot(),
+        view.drainedSince() != null,
         view.overrides().all().size() + view.overrides().compact().all().size(),
         sync != null && sync.shareChanges(),
         subsystems.sync.snapshot(),

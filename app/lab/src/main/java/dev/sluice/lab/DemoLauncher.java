@@ -159,6 +159,7 @@ public final class DemoLauncher {
     List<LabHost> hosts = demo.build();
     if (web) {
       DemoWatchdog.awaitDirectors(lab);
+      printCommands(lab, output);
       demo.awaitDashboardOpened();
     } else if (hold) {
       return hold(lab, output, hosts);
@@ -200,6 +201,15 @@ public final class DemoLauncher {
   /** A program that a demo needs, and the packages that contain it. */
   private record Program(String name, String deb, String rpm) {}
 
+  /** Each daemon has its own runtime directory, so a plain command would not find it. */
+  static void printCommands(Lab lab, DemoStepRunner output) {
+    output.heading("Run sluice commands against a director (as root, in another terminal):");
+    for (LabDirector director : lab.directorsExpectedToRun()) {
+      output.print("    # " + director.host().name());
+      output.print("    " + director.shellCommand("status"));
+    }
+  }
+
   private static int hold(Lab lab, DemoStepRunner output, List<LabHost> hosts) {
     DemoWatchdog.awaitDirectors(lab);
     output.heading("The network is up. Enter a machine (as root):");
@@ -207,6 +217,7 @@ public final class DemoLauncher {
       output.print(
           "    nsenter --net=%-36s bash   # %s".formatted(host.namespaceFile(), host.name()));
     }
+    printCommands(lab, output);
     output.print("");
     output.print("Ctrl-C takes it down.");
     try {

@@ -391,13 +391,29 @@ public final class LabDirector {
   }
 
   private ExternalCommand.Result runCommandOnce(String... words) {
-    if (!(program instanceof Program.Sluice sluice)) {
-      throw new LabException(host + " runs keepalived, so it cannot run a command of sluice");
-    }
-    List<String> command = new ArrayList<>(List.of(sluice.launcher().toString()));
+    List<String> command = new ArrayList<>(List.of(sluiceLauncher().toString()));
     command.addAll(List.of(words));
     command.addAll(List.of("--runtime-dir", runtimeDirectory().toString()));
     return host.lab().commandRunner().run(host, command, COMMAND_TIMEOUT);
+  }
+
+  /** Returns the line with which a person runs a sluice command against this daemon. */
+  String shellCommand(String words) {
+    return "nsenter --net=%s %s --runtime-dir %s %s"
+        .formatted(
+            host.namespaceFile(), quoted(sluiceLauncher()), quoted(runtimeDirectory()), words);
+  }
+
+  private static String quoted(Path path) {
+    String text = path.toAbsolutePath().toString();
+    return text.matches("[\\w./-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+  }
+
+  private Path sluiceLauncher() {
+    if (!(program instanceof Program.Sluice sluice)) {
+      throw new LabException(host + " runs keepalived, so it cannot run a command of sluice");
+    }
+    return sluice.launcher();
   }
 
   private List<String> command() {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.scenarios.ConfigBlocks;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Assumptions;
@@ -81,7 +82,7 @@ class DashboardTest {
     LabThreads server = LabWebServer.start(mortal, 80, 100);
     director.start();
     director.awaitMaster("<b>web</b>", VIP);
-    LabProcess person = person(director, "browser.mjs");
+    LabProcess person = person(director, "browser.mjs", Map.of());
     await(person, "all is up");
     server.kill();
     await(person, "it fits on a telephone");
@@ -113,7 +114,7 @@ class DashboardTest {
     master.awaitMaster("web", VIP);
     backup.start();
     backup.awaitInSync();
-    LabProcess person = person(backup, "failover.mjs");
+    LabProcess person = person(backup, "failover.mjs", Map.of());
     await(person, "the line is broken");
     master.process().kill();
     await(person, "the other one is master");
@@ -133,7 +134,7 @@ class DashboardTest {
             + ConfigBlocks.service(VIP, "DR", "TCP_CHECK {\n    }", "10.90.0.11"));
   }
 
-  private static void needsBrowser() {
+  static void needsBrowser() {
     Requirements.tool("node", "nodejs");
     Requirements.tool("chromium", "chromium");
     Assumptions.assumeTrue(
@@ -142,19 +143,16 @@ class DashboardTest {
   }
 
   /** Starts a scenario in a browser on the director. */
-  private static LabProcess person(LabDirector director, String scenario) {
+  static LabProcess person(LabDirector director, String scenario, Map<String, String> variables) {
     director.process().awaitLog("serving HTTP at", Lab.AWAIT_TIMEOUT);
-    String token = director.runCommand("token", "make", "person", "--admin").orThrow().strip();
+    String name = scenario.replace(".mjs", "");
+    var environment = new HashMap<>(variables);
+    environment.put(
+        "TOKEN", director.runCommand("token", "make", name, "--admin").orThrow().strip());
+    environment.put("CHROMIUM", ExternalCommand.find("chromium").orElseThrow().toString());
     return director
         .host()
-        .start(
-            "person",
-            List.of("node", TESTS.resolve(scenario).toString()),
-            Map.of(
-                "TOKEN",
-                token,
-                "CHROMIUM",
-                ExternalCommand.find("chromium").orElseThrow().toString()));
+        .start("person", List.of("node", TESTS.resolve(scenario).toString()), environment);
   }
 
   private static void await(LabProcess person, String what) {

@@ -124,6 +124,14 @@ public record IpvsTable(
       @Nullable String serviceName,
       @Nullable String serverName) {
 
+    /** The values of {@code state}. */
+    public static final List<String> STATES =
+        List.of(
+            ("ESTABLISHED SYN_SENT SYN_RECV SYNACK FIN_WAIT TIME_WAIT CLOSE CLOSE_WAIT LAST_ACK"
+                    + " LISTEN UDP NONE ASSURED INIT1 INIT C-SENT C-REPLIED C-WAIT COOKIE C-ECHOED"
+                    + " S-SENT S-RECEIVED S-ACK-SENT REJECTED CLOSED")
+                .split(" ", -1));
+
     /** Creates an entry without the names of the service and the server. */
     public Connection(
         String protocol,

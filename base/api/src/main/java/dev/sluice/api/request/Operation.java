@@ -31,6 +31,7 @@ import dev.sluice.api.rollout.KnownRevisions;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.VipProbe;
 import dev.sluice.api.status.Overview;
+import dev.sluice.api.status.ServerEntry;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.status.TrafficHistory;
 import dev.sluice.api.status.TrafficReport;
@@ -133,6 +134,11 @@ public enum Operation {
                   "name",
                   "its name, or 192.0.2.10:80/tcp; a shorter form works if it matches only one service"))
           .failsWith(404, 409)),
+  SERVERS(
+      Right.STATUS,
+      HttpRoute.at("/api/v1/servers", "listServers", "Search the servers of all services")
+          .with(text("search", "only servers whose name or address contains one of these words"))
+          .paged("servers", ServerEntry.class)),
   EVENTS(
       "events",
       Request.Events.class,
@@ -180,9 +186,10 @@ public enum Operation {
       Right.READ,
       HttpRoute.at("/api/v1/connections", "listConnections", "The connections, a page at a time")
           .with(
-              text("client", "an address"),
-              text("virtual", "the address or name of a service"),
-              text("server", "the address or name of a real server"))
+              text("client", "an address, ADDRESS:PORT, or a network as ADDRESS/BITS"),
+              text("virtual", "a service, by name or in one of the forms of 'client'"),
+              text("server", "a real server, by name or in one of the forms of 'client'"),
+              text("state", "a connection's state, such as ESTABLISHED, in any letter case"))
           .paged("connections", IpvsTable.Connection.class)),
   CONNECTION_LOG("connection-log", Request.FollowLog.class, LogLines.class, Right.READ),
   LOG_LEVEL("log-level", Request.LogLevel.class, LogLevelAnswer.class, Right.CHANGE),

@@ -64,6 +64,7 @@ public record Overview(
    * @param state its version, sync state, drift and problems; null for the responding director
    * @param election the site within which it takes part in VRRP elections; null if the cluster
    *     block gives it none
+   * @param drained whether an operator has drained the director
    */
   @Json(naming = Json.Naming.LowerUnderscore)
   public record Director(
@@ -75,7 +76,8 @@ public record Overview(
       List<Instance> instances,
       @Nullable String awaySince,
       @Nullable PeerState state,
-      @Nullable String election) {}
+      @Nullable String election,
+      boolean drained) {}
 
   /**
    * A VRRP instance on one director.

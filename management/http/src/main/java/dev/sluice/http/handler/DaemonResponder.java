@@ -5,6 +5,7 @@ import dev.sluice.api.ApiJson;
 import dev.sluice.api.ChangeAnswer;
 import dev.sluice.api.Failure;
 import dev.sluice.api.JsonTextStreamer;
+import dev.sluice.api.PagedList;
 import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.event.EventList;
 import dev.sluice.api.event.EventQuestion;
@@ -17,6 +18,7 @@ import dev.sluice.api.maintenance.ServerWaitAnswer;
 import dev.sluice.api.override.ServiceChangesAnswer;
 import dev.sluice.api.request.DaemonApi;
 import dev.sluice.api.request.Request;
+import dev.sluice.api.status.ServerEntry;
 import dev.sluice.api.status.StatusReport;
 import dev.sluice.api.trace.TraceAnswer;
 import dev.sluice.api.trace.TraceQuestion;
@@ -31,10 +33,12 @@ import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
@@ -206,23 +210,37 @@ record DaemonResponder(DaemonApi daemon) {
     };
   }
 
-  @Nullable HttpError connections(RouteMatch in, ListPageWriter page, HttpResponseWriter response)
+  @Nullable HttpError servers(
+      @Nullable String search, ListPageWriter page, HttpResponseWriter response)
+      throws IOException {
+    Answer result = send(new Request.Status());
+    if (!(result.value() instanceof StatusReport report)) {
+      return failure(result);
+    }
+    List<String> words =
+        List.of((search == null ? "" : search).strip().toLowerCase(Locale.ROOT).split("\\s+", -1));
+    response.begin(200, HttpResponseWriter.JSON);
+    page.write(
+        new PagedList<>(report.services(), DaemonResponder::serversOf),
+        server -> words.stream().anyMatch(server.label().toLowerCase(Locale.ROOT)::contains),
+        response);
+    return null;
+  }
+
+  private static List<ServerEntry> serversOf(StatusReport.Service service) {
+    String id = Addresses.endpoint(service.vip(), service.port()) + "/" + service.protocol();
+    return service.reals().stream().map(real -> new ServerEntry(id, real.label())).toList();
+  }
+
+  @Nullable HttpError connections(
+      Predicate<IpvsTable.Connection> wanted, ListPageWriter page, HttpResponseWriter response)
       throws IOException {
     Answer result = send(new Request.Connections());
     if (!(result.value() instanceof IpvsTable table)) {
       return failure(result);
     }
     response.begin(200, HttpResponseWriter.JSON);
-    String client = in.text("client");
-    String virtual = in.text("virtual");
-    String server = in.text("server");
-    page.write(
-        table.connections(),
-        c ->
-            matchesFilter(client, c.client())
-                && (matchesFilter(virtual, c.virtual()) || matchesFilter(virtual, c.serviceName()))
-                && (matchesFilter(server, c.server()) || matchesFilter(server, c.serverName())),
-        response);
+    page.write(table.connections(), wanted, response);
     return null;
   }
 
@@ -276,10 +294,6 @@ record DaemonResponder(DaemonApi daemon) {
         throw new IOException("the daemon is closing this listener");
       }
     }
-  }
-
-  private static boolean matchesFilter(@Nullable String wanted, @Nullable String address) {
-    return wanted == null || wanted.equals(address);
   }
 
   static @Nullable HttpError openApi(HttpResponseWriter response) throws IOException {

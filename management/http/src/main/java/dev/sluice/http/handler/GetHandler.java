@@ -2,15 +2,16 @@ package dev.sluice.http.handler;
 
 import com.sun.net.httpserver.HttpExchange;
 import dev.sluice.api.event.EventQuestion;
+import dev.sluice.api.input.RequestErrorMessages;
+import dev.sluice.api.ipvs.IpvsTable;
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.trace.TraceQuestion;
 import dev.sluice.http.access.HttpError;
-import dev.sluice.linux.ObjectNames;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,11 +54,16 @@ interface GetHandler {
       case SERVICE ->
           (responder, response) ->
               responder.service(Objects.requireNonNull(in.text("name")), response);
+      case SERVERS -> {
+        ListPageWriter page = ListPageWriter.of(in);
+        yield (responder, response) -> responder.servers(in.text("search"), page, response);
+      }
       case EVENTS -> events(in, exchange);
       case OPEN_API -> (_, response) -> DaemonResponder.openApi(response);
       case CONNECTIONS -> {
         ListPageWriter page = ListPageWriter.of(in);
-        yield (responder, response) -> responder.connections(in, page, response);
+        Predicate<IpvsTable.Connection> wanted = connectionFilter(in);
+        yield (responder, response) -> responder.connections(wanted, page, response);
       }
       case WHICH -> (responder, response) -> responder.which(in, response);
       case TRACE -> trace(in);
@@ -96,30 +102,33 @@ interface GetHandler {
     };
   }
 
+  private static Predicate<IpvsTable.Connection> connectionFilter(RouteMatch in) {
+    EndpointFilter client = EndpointFilter.of(in, "client", /* named= */ false);
+    EndpointFilter virtual = EndpointFilter.of(in, "virtual", /* named= */ true);
+    EndpointFilter server = EndpointFilter.of(in, "server", /* named= */ true);
+    String state = in.text("state");
+    List<String> states = IpvsTable.Connection.STATES;
+    if (state != null && states.stream().noneMatch(state::equalsIgnoreCase)) {
+      throw new IllegalArgumentException(
+          "'state' must be one of %s, not %s"
+              .formatted(String.join(", ", states), RequestErrorMessages.quoted(state)));
+    }
+    return c ->
+        (state == null || state.equalsIgnoreCase(c.state()))
+            && client.matches(null, c.client(), c.clientPort(), c.protocol())
+            && virtual.matches(c.serviceName(), c.virtual(), c.virtualPort(), c.protocol())
+            && server.matches(c.serverName(), c.server(), c.serverPort(), c.protocol());
+  }
+
   private static GetHandler trace(RouteMatch in) {
+    if (EndpointFilter.of(in, "host", /* named= */ true).port() != null) {
+      throw new IllegalArgumentException("'host' takes no port: use the parameter 'port'");
+    }
     var request =
-        new TraceQuestion(
-            validateHostFilter(in.text("host")),
-            in.integer("port", 0),
-            in.integer("after", -1),
-            false);
+        new TraceQuestion(in.text("host"), in.integer("port", 0), in.integer("after", -1), false);
     int count = in.integer("count", 1000);
     int seconds = in.integer("seconds", 5);
     return (responder, response) -> responder.trace(request, count, seconds, response);
-  }
-
-  /** Validates a name, an address or a network as ADDRESS/BITS, and returns it unchanged. */
-  private static @Nullable String validateHostFilter(@Nullable String text) {
-    if (text != null && !ObjectNames.isName(text)) {
-      String[] parts = text.split("/", 2);
-      int maxPrefixLength = InetAddress.ofLiteral(parts[0]).getAddress().length * 8;
-      if (parts.length == 2
-          && !(parts[1].matches("\\d{1,3}") && Integer.parseInt(parts[1]) <= maxPrefixLength)) {
-        throw new IllegalArgumentException(
-            "'" + text + "': the prefix length must be a number from 0 to " + maxPrefixLength);
-      }
-    }
-    return text;
   }
 
   /**

@@ -179,7 +179,7 @@ final class ClusterReports {
     return Optional.ofNullable(summary.drainStatus()).map(DrainStatus::routes);
   }
 
-  private static boolean isDrained(DirectorSummary summary) {
+  static boolean isDrained(DirectorSummary summary) {
     return summary.drainStatus() != null && summary.drainStatus().drained();
   }
 }

@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * #since} on the thread that serves the request.
  *
  * @param status the status, without services
+ * @param drained whether an operator has drained this director
  * @param changes the number of runtime overrides
  * @param sharesChanges whether {@code share_changes} is configured
  * @param peers the state of connection sync, or null if no other director is known
@@ -43,6 +44,7 @@ import org.jspecify.annotations.Nullable;
 public record OverviewReports(
     StatusReport status,
     VrrpSnapshot vrrp,
+    boolean drained,
     int changes,
     boolean sharesChanges,
     @Nullable SyncSnapshot peers,
@@ -122,7 +124,8 @@ public record OverviewReports(
                 .toList(),
             /* awaySince= */ null,
             /* state= */ null,
-            cluster == null || cluster.self() == null ? null : cluster.self().site()));
+            cluster == null || cluster.self() == null ? null : cluster.self().site(),
+            drained));
     if (peers != null) {
       peers.peers().forEach(p -> directors.add(director(p)));
     }
@@ -168,7 +171,8 @@ public record OverviewReports(
           List.of(),
           absence == null ? null : absence.since().truncatedTo(ChronoUnit.MILLIS).toString(),
           state,
-          election);
+          election,
+          /* drained= */ false);
     }
     return new Overview.Director(
         summary.name(),
@@ -179,7 +183,8 @@ public record OverviewReports(
         summary.routers().stream().map(OverviewReports::instance).toList(),
         /* awaySince= */ null,
         state,
-        election);
+        election,
+        ClusterReports.isDrained(summary));
   }
 
   private static Overview.Instance instance(DirectorSummary.Router r) {
