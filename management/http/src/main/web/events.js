@@ -85,7 +85,10 @@ async function listen(stop) {
   const last = events.value.at(-1)?.id ?? 0;
   const silence = new AbortController();
   let timer = setTimeout(() => silence.abort(), SILENCE);
-  const response = await open(`/api/v1/events?since=${last}`, "text/event-stream", { signal: AbortSignal.any([stop, silence.signal]) });
+  const response = await open(`/api/v1/events?since=${last}`, {
+    headers: { Accept: "text/event-stream" },
+    signal: AbortSignal.any([stop, silence.signal]),
+  });
   if (!response.body) return;
   hears.value = true;
   tell();

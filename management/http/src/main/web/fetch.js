@@ -22,7 +22,7 @@ export class Refused extends Error {
     super(sentence);
     this.status = status;
     this.code = code;
-    /** Whether the daemon has decided. Otherwise nothing is known: a read may work later, and an order may have worked. */
+    /** Whether the daemon has decided. Otherwise the same request may work later. */
     this.definite = status >= 400 && status < 500;
   }
 }
@@ -42,10 +42,10 @@ export function doubt(reason) {
 /**
  * Asks the daemon. Throws {@link Refused} with its sentence.
  * @param {string} path
- * @param {{method?: string, body?: unknown, waits?: boolean}} [how] waits: the daemon takes its time on purpose
+ * @param {{method?: string, body?: unknown, headers?: Record<string, string>, waits?: boolean}} [how] waits: the daemon takes its time on purpose
  * @returns {Promise<any>}
  */
-export async function ask(path, { method = "GET", body, waits = method === "POST" } = {}) {
+export async function ask(path, { method = "GET", body, headers, waits = method === "POST" } = {}) {
   let release = () => {};
   const late = () => {
     release = doubt("a request is still unanswered");
@@ -53,7 +53,7 @@ export async function ask(path, { method = "GET", body, waits = method === "POST
   const timer = waits ? undefined : setTimeout(late, LATE);
   try {
     const limit = AbortSignal.timeout(method === "POST" ? 4 * PATIENCE : PATIENCE);
-    return await read(await open(path, "application/json", { method, body: JSON.stringify(body), signal: limit }));
+    return await read(await open(path, { method, headers: { Accept: "application/json", ...headers }, body: JSON.stringify(body), signal: limit }));
   } catch (error) {
     if (error instanceof Refused) throw error;
     const timedOut = error instanceof DOMException && error.name === "TimeoutError";
@@ -67,11 +67,10 @@ export async function ask(path, { method = "GET", body, waits = method === "POST
 /**
  * Sends a request, and returns the response if it is a success.
  * @param {string} path
- * @param {string} type what is accepted
  * @param {RequestInit} init
  */
-export async function open(path, type, init) {
-  const response = await fetch(path, { ...init, headers: { Accept: type }, cache: "no-store" });
+export async function open(path, init) {
+  const response = await fetch(path, { ...init, cache: "no-store" });
   if (response.ok) return response;
   if (response.status === 401) {
     denials.value++;
@@ -87,6 +86,6 @@ async function read(response) {
   try {
     return JSON.parse(text);
   } catch {
-    throw new Refused(response.status, `the daemon sent an invalid response (status ${response.status})`);
+    throw new Refused(0, `the daemon sent an invalid response (status ${response.status})`);
   }
 }

@@ -1,6 +1,7 @@
 // The course of an order: preview, confirmation and result. It outlives its dialog, because a request cannot be called back.
 import { effect, signal, untracked } from "@preact/signals";
 import { look, orders, overview } from "./daemon.js";
+import { ask } from "./fetch.js";
 import { leaving } from "./session.js";
 
 /**
@@ -8,25 +9,27 @@ import { leaving } from "./session.js";
  * seconds: a drain's deadline, 0 for none; remaining: the connections at that deadline;
  *     weight: undefined while the field has no valid number
  *
- * @typedef {string | {warning: string} | {error: string}} Sentence a preview with an error cannot be confirmed
+ * @typedef {string | {main: string} | {warning: string} | {error: string}} Sentence a preview with an error cannot be confirmed
  *
- * @typedef {{words: Sentence[], send: () => Promise<Sentence[]>, verify: () => Promise<Sentence[] | null>}} Preview
- * send: carries out what the words say, or fails; verify: the evidence that this has happened, or null if there is none
+ * @typedef {{words: Sentence[], route: string, body: object, result: (answer: any) => Sentence[]}} Preview
+ * route, body: the request that does what the words say, or nothing
  *
  * @typedef {{
- *   title: string, drains?: {left: number}, weight?: number, shared?: boolean, command: (options: Options) => string,
+ *   title: string, done?: string, drains?: {left: number}, weight?: number, shared?: boolean, command: (options: Options) => string,
  *   scope: (options: Options) => string[], preview: (options: Options) => Promise<Preview>
  * }} Proposal
- * command: the same for a terminal; left: open connections; weight: the present one, if it is to be
- *     changed; shared: whether it reaches other directors; scope: which directors it changes
+ * done: the heading of the result; command: the same for a terminal; left: open connections; weight: the present
+ *     one, if it is to be changed; shared: whether it reaches other directors; scope: which directors it changes
  *
- * @typedef {"invalid" | "asking" | "ready" | "refused" | "sending" | "unknown" | "missing" | "done" | "failed"} Stage
- * unknown: the answer was lost; missing: it was lost, and the daemon shows no sign of the order
+ * @typedef {"invalid" | "asking" | "ready" | "refused" | "sending" | "unknown" | "missing" | "done" | "failed" | "unconfirmed"} Stage
+ * unknown: the answer was lost; missing: it was lost, and the request has not arrived; unconfirmed: nobody can tell
  *
  * @typedef {{
- *   proposal: Proposal, options: Options, stage: Stage, words: Sentence[], preview?: Preview, conflict?: string, hidden?: boolean
+ *   proposal: Proposal, options: Options, stage: Stage, words: Sentence[], preview?: Preview, conflict?: string,
+ *   sent?: {key: string, to?: string}, hidden?: boolean
  * }} Order
- * conflict: why the preview has replaced the one that was confirmed; hidden: the dialog was closed while sending
+ * conflict: why the preview has replaced the one that was confirmed; sent: the key under which the daemon keeps its
+ *     answer, and when that daemon has started; hidden: the dialog was closed while sending
  *
  * @typedef {import("./fetch.js").Refused} Refused
  */
@@ -66,57 +69,67 @@ export async function showPreview(proposal, options, conflict) {
 }
 
 /** Sends the order that the preview describes. */
-export async function confirm() {
+export function confirm() {
   const now = order.value;
   if (!now?.preview || (now.stage !== "ready" && now.stage !== "missing")) return;
-  const { proposal, options, preview } = now;
-  order.value = { proposal, options, preview, stage: "sending", words: preview.words };
-  const result = await preview.send().then(
-    (words) => /** @type {const} */ ({ stage: "done", words }),
-    (error) => afterFailure(preview, error),
-  );
-  refresh();
-  if (order.value?.preview !== preview) return;
-  if ("conflict" in result) void showPreview(proposal, options, result.conflict);
-  else order.value = { proposal, options, preview, ...result };
-  void findOut();
+  const sent = now.sent ?? { key: crypto.getRandomValues(new Uint32Array(4)).join("-"), to: overview.value?.started_at };
+  order.value = { ...now, sent, conflict: undefined, stage: "sending" };
+  void request(order.value, false);
+}
+
+let findingOut = false;
+
+/** Asks for the answer that was lost. A request may also arrive late, so this repeats. */
+async function findOut() {
+  const now = order.value;
+  if (findingOut || (now?.stage !== "unknown" && now?.stage !== "missing")) return;
+  if (now.sent?.to !== overview.value?.started_at) {
+    order.value = { ...now, stage: "unconfirmed", words: [{ warning: "The answer was lost, and the daemon has restarted since." }] };
+    return;
+  }
+  findingOut = true;
+  await request(now, true);
+  findingOut = false;
 }
 
 /**
- * @param {Preview} preview
- * @param {Refused} error
- * @returns {Promise<Pick<Order, "stage" | "words"> | {conflict: string}>}
+ * Sends an order, and shows what has become of it. The daemon executes each key only once.
+ * @param {Order} now
+ * @param {boolean} replay only fetch the answer to the earlier request
  */
-async function afterFailure(preview, { definite, code, message }) {
-  if (!definite) return { stage: "unknown", words: [{ warning: `No result has arrived: ${message}.` }] };
-  if (code === "incomplete") return { stage: "done", words: [{ warning: message }] };
-  // A browser repeats a request whose connection breaks, and the daemon refuses the repetition of an applied order.
-  const evidence = await preview.verify().catch(() => null);
-  if (code !== "generation_conflict") {
-    return evidence ? { stage: "done", words: [...evidence, { warning: message }] } : { stage: "failed", words: [{ error: message }] };
+async function request(now, replay) {
+  const { proposal, options, preview, sent } = now;
+  if (!preview || !sent) return;
+  const headers = { "Idempotency-Key": sent.key, ...(replay && { "Replay-Only": "1" }) };
+  /** @type {Pick<Order, "stage" | "words"> | {conflict: string}} */
+  let result;
+  try {
+    result = { stage: "done", words: preview.result(await ask(preview.route, { method: "POST", body: preview.body, headers })) };
+  } catch (error) {
+    result = ofFailure(/** @type {Refused} */ (error), preview, replay);
   }
-  return evidence ? { stage: "done", words: evidence } : { conflict: message };
-}
-
-let verifying = false;
-
-/** Asks what became of an order without an answer. A slow daemon may still apply it, so this repeats. */
-async function findOut() {
-  const now = order.value;
-  if (verifying || !now?.preview || (now.stage !== "unknown" && now.stage !== "missing")) return;
-  verifying = true;
-  const evidence = await now.preview.verify().catch(() => undefined);
-  verifying = false;
-  if (order.value !== now) return;
-  if (evidence) {
-    order.value = { ...now, stage: "done", words: ["The answer was lost, but the daemon has applied the order.", ...evidence] };
-    refresh();
-  } else if (evidence === null && now.stage === "unknown") order.value = { ...now, stage: "missing", words: now.preview.words };
-}
-
-function refresh() {
+  // Somebody has closed the dialog, signed out, or sent the order again.
+  if (replay ? order.value !== now : order.value?.sent !== sent) return;
+  if ("conflict" in result) void showPreview(proposal, options, result.conflict);
+  else order.value = { ...now, ...result };
+  if (replay && (order.value?.stage === "unknown" || order.value?.stage === "missing")) return;
   orders.value++;
   void look();
+}
+
+/**
+ * @param {Refused} error
+ * @param {Preview} preview
+ * @param {boolean} replay
+ * @returns {Pick<Order, "stage" | "words"> | {conflict: string}}
+ */
+function ofFailure({ status, definite, code, message }, preview, replay) {
+  const words = [{ warning: message }];
+  if (code === "generation_conflict") return { conflict: message };
+  if (code === "incomplete") return { stage: "done", words };
+  if (replay && status === 404) return { stage: "missing", words: preview.words };
+  if (status === 0 || (replay && (status === 401 || status === 403))) return { stage: "unknown", words };
+  return definite && status !== 422 ? { stage: "failed", words: [{ error: message }] } : { stage: "unconfirmed", words };
 }
 
 /** Closes the dialog. It comes back with the result of a request that is under way. */

@@ -2,7 +2,7 @@
 import { overview } from "./daemon.js";
 import { ask } from "./fetch.js";
 import { propose } from "./ordering.js";
-import { evidenceOf, ofDiff, ofReload } from "./pure/answers.js";
+import { ofDiff, ofReload } from "./pure/answers.js";
 import { nameAt, onlyHere, scopeOf } from "./pure/peers.js";
 import { quoted } from "./pure/words.js";
 
@@ -17,13 +17,7 @@ const present = () => /** @type {import("./api").Overview} */ (overview.value);
  * @param {string} route
  * @param {object} body
  */
-const post = (route, body) => ask(`/api/v1/${route}`, { method: "POST", body });
-
-/** Notes the place in the daemon's events, and returns a function that looks for some changes after that place. */
-async function watchEvents() {
-  const { last } = await ask("/api/v1/events");
-  return async (/** @type {string[]} */ changes) => evidenceOf(changes, (await ask(`/api/v1/events?since=${last}`)).events);
-}
+const dryRun = (route, body) => ask(route, { method: "POST", body: { ...body, dry_run: true } });
 
 /**
  * Takes a server out of service, or brings it back.
@@ -64,14 +58,10 @@ function proposeChange(dialog, command, change) {
     command: (options) => command(options) + (options.local ? " --local" : ""),
     scope: ({ local }) => scopeOf(present(), local),
     preview: async (options) => {
+      const route = "/api/v1/changes";
       const body = { changes: [change(options)], local: options.local || undefined };
-      const find = await watchEvents();
-      const answer = await post("changes", { ...body, dry_run: true });
-      return {
-        words: sentences(answer),
-        send: async () => sentences(await post("changes", { ...body, generation: answer.generation })),
-        verify: () => find(answer.changes),
-      };
+      const plan = await dryRun(route, body);
+      return { words: sentences(plan), route, body: { ...body, generation: plan.generation }, result: sentences };
     },
   });
 }
@@ -96,6 +86,7 @@ function sentences({ changes, note, peers }) {
  * @param {boolean} back
  */
 export function switchOver(instance, back) {
+  const route = "/api/v1/switchover";
   const body = { instance, back };
   /** @param {import("./api").SwitchoverAnswer} answer */
   const remarks = ({ reason, connections }) => [...(reason ? [reason] : []), ...(connections ? [{ warning: connections }] : [])];
@@ -106,7 +97,7 @@ export function switchOver(instance, back) {
     scope: () => [`This ${back ? "undrains" : "drains"} the instance only on ${present().name}. It changes no director's configuration.`],
     preview: async () => {
       /** @type {import("./api").SwitchoverAnswer} */
-      const plan = await post("switchover", { ...body, dry_run: true });
+      const plan = await dryRun(route, body);
       const moved = plan.instances.join(", ");
       return {
         words: [
@@ -115,18 +106,12 @@ export function switchOver(instance, back) {
             : [`${nameAt(present(), plan.successor)} becomes MASTER of ${moved}, and takes over the addresses.`, undo]),
           ...remarks(plan),
         ],
-        send: async () => {
-          /** @type {import("./api").SwitchoverAnswer} */
-          const answer = await post("switchover", body);
+        route,
+        body,
+        result: (/** @type {import("./api").SwitchoverAnswer} */ answer) => {
           const took = answer.took_ms == null ? "" : ` after ${Math.round(answer.took_ms)} ms`;
           const result = back ? "This director may preempt again." : `${nameAt(present(), answer.master)} is MASTER${took}.`;
           return [...(answer.reason ? [] : [result]), ...remarks(answer)];
-        },
-        verify: async () => {
-          const { vrrp } = /** @type {import("./api").StatusReport} */ (await ask("/api/v1/status"));
-          const now = vrrp.find(({ name }) => name === instance);
-          const applied = back ? now && !now.stands_back_since : now?.stands_back_since && now.state !== "MASTER";
-          return applied ? [`${instance} is ${now?.state} on this director.`, ...(back ? [] : [undo])] : null;
         },
       };
     },
@@ -140,14 +125,9 @@ export function reload() {
     command: () => "sluice reload",
     scope: () => onlyHere(present(), "sluice apply FILE --all"),
     preview: async () => {
-      const find = await watchEvents();
       /** @type {import("./api").DiffAnswer} */
       const diff = await ask("/api/v1/diff");
-      return {
-        words: ofDiff(diff),
-        send: async () => ofReload(await post("reload", { basis: diff.basis })),
-        verify: () => find(diff.changes),
-      };
+      return { words: ofDiff(diff), route: "/api/v1/reload", body: { basis: diff.basis }, result: ofReload };
     },
   });
 }
@@ -156,17 +136,15 @@ export function reload() {
 export function rollBack() {
   propose({
     title: "Roll back",
+    // "Done" would promise the earlier configuration, also when only edits were discarded.
+    done: "Result of the rollback",
     command: () => "sluice rollback",
     scope: () => onlyHere(present(), "sluice rollback --all"),
     preview: async () => {
-      const find = await watchEvents();
+      const route = "/api/v1/rollback";
       /** @type {import("./api").ReloadAnswer} */
-      const plan = await post("rollback", { dry_run: true });
-      return {
-        words: ofReload(plan),
-        send: async () => ofReload(await post("rollback", { basis: plan.basis })),
-        verify: () => find(plan.changes),
-      };
+      const plan = await dryRun(route, {});
+      return { words: ofReload(plan), route, body: { basis: plan.basis }, result: ofReload };
     },
   });
 }

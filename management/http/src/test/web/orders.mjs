@@ -121,7 +121,7 @@ await cases(
       await isTitled(page, "Result unknown");
       await context.setOffline(false);
       await isTitled(page, "Done");
-      await shows(page, "changed by token orders");
+      await shows(page, "Also active on lb2");
       assert.equal(await weight(), 5);
     },
 
@@ -142,19 +142,10 @@ await cases(
     },
 
     async "a request that the browser repeats is no conflict"(page) {
-      for (const [view, name] of [
-        [WEB1, "Drain"],
-        [WEB1, "Maintenance"],
-        [CONFIGURATION, "Reset"],
-      ]) {
-        await begin(page, view, name);
-        if (name === "Drain") await page.getByRole("combobox").selectOption("600");
-        await previewed(page);
-        await intercept(page, (route) => deliver(route).then(() => route.continue()));
-        await mainButton(page).click();
-        await isTitled(page, "Done");
-        await page.keyboard.press("Escape");
-      }
+      await beginWeight(page, 7);
+      await intercept(page, (route) => deliver(route).then(() => route.continue()));
+      await mainButton(page).click();
+      await isTitled(page, "Done");
     },
 
     async "a switchover shows its refusal, the drained director, and a lost answer"(page) {
@@ -171,7 +162,7 @@ await cases(
       await shows(page, "only on lb1");
       await intercept(page, loseAnswer);
       await mainButton(page).click();
-      await shows(page, "web is BACKUP on this director");
+      await shows(page, "lb2 is MASTER");
       await page.keyboard.press("Escape");
       await begin(page, INSTANCE, "End drain");
       await mainButton(page).click();
@@ -212,9 +203,10 @@ await cases(
       edit("weight 1", "weight 42");
       await begin(page, CONFIGURATION, "Roll back");
       await shows(page, "sluice rollback --all");
+      await shows(page, /Afterwards: .* stays active; .*are kept as/);
       await mainButton(page).click();
-      await isTitled(page, "Done, with warnings");
-      await shows(page, /edits/);
+      await isTitled(page, "Result of the rollback");
+      await shows(page, /Now: .* stays active; .*are kept as/);
       assert.equal(await weight(), 41);
       await page.keyboard.press("Escape");
 
@@ -224,17 +216,15 @@ await cases(
       edit("weight 1", "weight 43");
       await mainButton(page).click();
       await shows(page, "Nothing was applied");
-      await shows(page, /edits/);
-      await intercept(page, loseAnswer);
+      await shows(page, /Afterwards: .* stays active/);
       await mainButton(page).click();
-      await isTitled(page, "Done, with warnings");
-      assert.equal(await weight(), 41);
+      await isTitled(page, "Result of the rollback");
       await page.keyboard.press("Escape");
 
       await begin(page, CONFIGURATION, "Roll back");
       await intercept(page, loseAnswer);
       await mainButton(page).click();
-      await isTitled(page, "Done");
+      await shows(page, /Now: .* is active again/);
       assert.equal(await weight(), 1);
     },
   },

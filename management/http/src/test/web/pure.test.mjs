@@ -1,7 +1,7 @@
 // The page's logic, without a browser: node --test management/http/src/test/web/pure.test.mjs
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { evidenceOf, ofReload } from "../../main/web/pure/answers.js";
+import { ofReload } from "../../main/web/pure/answers.js";
 import { outcomes, reasons, served } from "../../main/web/pure/clients.js";
 import { census } from "../../main/web/pure/census.js";
 import { curve, marks } from "../../main/web/pure/curve.js";
@@ -575,20 +575,8 @@ test("a trace takes an endpoint as the tables show it", () => {
   assert.equal(searchOf("-web-1 up -db"), "web-1 up db");
 });
 
-test("only an event with the previewed changes proves an order", () => {
-  const proves = (changes, cause, type = "services_changed") => evidenceOf(changes, [{ type, cause, text: "" }]) !== null;
-  assert.ok(proves(["a", "b"], "a, b"));
-  assert.ok(proves([..."abcdefg"], "a, b, c, d, e and 2 more"));
-  assert.ok(!proves([..."abcdefg"], "a, b, c, d, e and 3 more"));
-  assert.ok(!proves(["weight 6"], "weight 60"));
-  assert.ok(!proves(["a"], "a, b"));
-  assert.ok(!proves([], "a", "configuration_accepted"));
-  assert.ok(!proves(["a"], "a", "configuration_rejected"));
-});
-
-test("a result warns of new errors, and of a rollback that leaves the configuration active", () => {
-  const warnings = (more) => ofReload({ generation: 2, changes: ["x"], file_faults: [], new_errors: [], ...more }).flatMap((one) => one.warning ?? []);
-  assert.deepEqual(warnings({ active: "The earlier one is active." }), []);
-  assert.deepEqual(warnings({ active: "It stays active.", changes: [] }), ["It stays active."]);
-  assert.deepEqual(warnings({ new_errors: ["wieght is unknown"] }), ["New error: wieght is unknown"]);
+test("the answer to a rollback begins with what is active, and the new errors", () => {
+  const answer = { result: "in_force", changes: ["x"], file_faults: [], new_errors: ["wieght is unknown"], active: "ID 3 stays active" };
+  assert.deepEqual(ofReload(answer), [{ main: "Now: ID 3 stays active." }, { warning: "New error: wieght is unknown" }, "x"]);
+  assert.deepEqual(ofReload({ ...answer, result: "possible" })[0], { main: "Afterwards: ID 3 stays active." });
 });

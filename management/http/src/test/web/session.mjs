@@ -22,6 +22,21 @@ async function enterToken(page, secret) {
   await events(page).waitFor();
 }
 
+/**
+ * Opens a tab whose order never gets an answer.
+ * @param {import("playwright-core").BrowserContext} context
+ */
+async function loseOrder(context) {
+  const tab = await context.newPage();
+  await tab.goto(WEB1);
+  await tab.getByRole("button", { name: "Weight" }).click();
+  await tab.locator('dialog .main[aria-disabled="false"]').waitFor();
+  await tab.route("**/changes", (route) => route.abort());
+  await tab.keyboard.press("Enter");
+  await tab.getByRole("heading", { name: "Result unknown" }).waitFor();
+  return tab;
+}
+
 await cases({
   async "a revoked token locks the page"(page, context) {
     await context.request.post(`${HOME}session`, { data: { token: await act("lb1 token create doomed") } });
@@ -109,14 +124,16 @@ await cases({
     await page.getByText("up to date").waitFor();
   },
 
-  async "a restart asks for a token, and the events continue"(page) {
+  async "a restart asks for a token, the events continue, and a lost order stays unconfirmed"(page, context) {
     await page.goto(LIVE);
     await events(page).getByRole("listitem").first().waitFor();
+    const other = await loseOrder(context);
     await act("kill");
     await page.getByText("disconnected, retrying").waitFor();
     await act("start");
     await banner(page, "no longer signed in").waitFor();
     if (process.env.SHOTS) await page.screenshot({ path: `${process.env.SHOTS}/restart.png` });
+    await other.getByRole("heading", { name: "Not confirmed" }).waitFor();
     await enterToken(page, token);
     await events(page).getByText(/runs, pid/).nth(1).waitFor();
     await page.getByText("up to date").waitFor();

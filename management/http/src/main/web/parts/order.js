@@ -43,11 +43,13 @@ function describe({ proposal, options, stage, words }) {
     case "unknown":
       return { heading: "Result unknown", note: `“${proposal.title}” may have been applied. This page is finding out.`, button: "Send again" };
     case "missing":
-      return { heading: "Not applied", note: "The answer was lost, and the daemon has not applied this order so far:", button: "Send again", run: confirm };
+      return { heading: "Not applied", note: "The order has not reached the daemon. It would do this:", button: "Send again", run: confirm };
+    case "unconfirmed":
+      return { heading: "Not confirmed", note: `“${proposal.title}” may have been applied. Read the events before you repeat it.`, button: "Close", run: close };
     case "failed":
       return { heading: "Failed", button: "Close", run: close };
     case "done":
-      return { heading: words.every((one) => typeof one === "string") ? "Done" : "Done, with warnings", button: "Close", run: close };
+      return { heading: (proposal.done ?? "Done") + (words.some((one) => typeof one !== "string" && "warning" in one) ? ", with warnings" : ""), button: "Close", run: close };
   }
 }
 
@@ -128,6 +130,7 @@ export const Words = ({ words }) =>
   html`<ul class="words">
     ${words.map((one) => {
       if (typeof one === "string") return html`<li>${one}</li>`;
+      if ("main" in one) return html`<li><strong>${one.main}</strong></li>`;
       return "error" in one ? html`<li class="bad">${one.error}</li>` : html`<li class="caution"><${Mark} tone="warn" /> ${one.warning}</li>`;
     })}
   </ul>`;

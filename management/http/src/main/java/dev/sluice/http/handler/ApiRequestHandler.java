@@ -75,6 +75,7 @@ public final class ApiRequestHandler {
 
   private final DaemonResponder responder;
   private final RequestAuthenticator authenticator;
+  private final CommandReceipts receipts = new CommandReceipts();
   private final Semaphore requestSlots = new Semaphore(MAX_CONCURRENT_REQUESTS, true);
   private final Semaphore longPollSlots = new Semaphore(MAX_LONG_POLLS);
   private final Set<HttpResponseWriter> activeResponses = ConcurrentHashMap.newKeySet();
@@ -265,7 +266,7 @@ public final class ApiRequestHandler {
         by,
         exchange.getRequestURI().getPath(),
         dryRun ? " (dry run)" : "");
-    return responder.execute(command, response);
+    return receipts.execute(command, exchange.getRequestHeaders(), responder, response);
   }
 
   /**

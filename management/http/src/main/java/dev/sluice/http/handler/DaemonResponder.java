@@ -67,11 +67,11 @@ record DaemonResponder(DaemonApi daemon) {
   }
 
   /**
-   * Executes the command of a POST request. A stale generation yields status 412, and a command
+   * Writes the daemon's answer to the command of a POST request. A stale generation yields status 412, and a command
    * that the daemon refuses, or carries out only in part, yields 409.
    */
-  @Nullable HttpError execute(Request command, HttpResponseWriter response) throws IOException {
-    Answer result = send(command);
+  @Nullable HttpError respond(Request command, Answer answer, HttpResponseWriter response) throws IOException {
+    Answer result = answer;
     if (command instanceof Request.Director(DirectorOrder order)
         && order.awaitsClients()
         && result.value() instanceof DirectorAnswer moved
@@ -136,7 +136,7 @@ record DaemonResponder(DaemonApi daemon) {
     return send(new Request.Events(request)).value() instanceof EventList list ? list : null;
   }
 
-  private Answer send(Request request) {
+  Answer send(Request request) {
     return daemon.handle(request, null);
   }
 
