@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.Answer;
 import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.api.token.Token;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -25,7 +27,8 @@ class CommandReceiptsTest {
   @Test
   void aKeyIsExecutedOnceAndKeepsItsAnswer() throws IOException {
     try (var site = new Site((_, _) -> execute())) {
-      String admin = "Authorization: Bearer " + site.tokens.create("ann", Token.Role.ADMIN, Instant.now();
+      String admin =
+          "Authorization: Bearer " + site.tokens.create("ann", Token.Role.ADMIN, Instant.now());
       assertThat(site.post(PATH, DRAIN, admin, KEY, REPLAY)).startsWith("HTTP/1.1 404 ");
       assertThat(site.post(PATH, DRAIN, admin, REPLAY)).startsWith("HTTP/1.1 400 ");
       assertThat(executions).hasValue(0);

@@ -260,12 +260,13 @@ public final class ApiRequestHandler {
     boolean dryRun =
         (command instanceof Request.Guarded guarded && guarded.dryRun())
             || (command instanceof Request.ChangeServices(var changes) && changes.dryRun());
+    boolean isReplay = CommandReceipts.isReplay(exchange.getRequestHeaders());
     LOG.log(
         System.Logger.Level.INFO,
         "the token {0} requests {1} over HTTP{2}",
         by,
         exchange.getRequestURI().getPath(),
-        dryRun ? " (dry run)" : "");
+        dryRun ? " (dry run)" : isReplay ? " (only the earlier answer)" : "");
     return receipts.execute(command, exchange.getRequestHeaders(), responder, response);
   }
 

@@ -24,12 +24,17 @@ final class CommandReceipts {
 
   private final SequencedMap<String, Receipt> byKey = new LinkedHashMap<>();
 
+  /** Returns whether a request only asks for the answer to an earlier one. */
+  static boolean isReplay(Headers headers) {
+    return headers.containsKey("Replay-Only");
+  }
+
   /** Executes a command, unless its key is known, and writes the response of that one execution. */
   @Nullable HttpError execute(
       Request command, Headers headers, DaemonResponder responder, HttpResponseWriter response)
       throws IOException {
     String key = headers.getFirst("Idempotency-Key");
-    boolean replayOnly = headers.containsKey("Replay-Only");
+    boolean replayOnly = isReplay(headers);
     if (key == null && !replayOnly) {
       return responder.respond(command, responder.send(command), response);
     }

@@ -67,10 +67,11 @@ record DaemonResponder(DaemonApi daemon) {
   }
 
   /**
-   * Writes the daemon's answer to the command of a POST request. A stale generation yields status 412, and a command
-   * that the daemon refuses, or carries out only in part, yields 409.
+   * Writes the daemon's answer to the command of a POST request. A stale generation yields status
+   * 412, and a command that the daemon refuses, or carries out only in part, yields 409.
    */
-  @Nullable HttpError respond(Request command, Answer answer, HttpResponseWriter response) throws IOException {
+  @Nullable HttpError respond(Request command, Answer answer, HttpResponseWriter response)
+      throws IOException {
     Answer result = answer;
     if (command instanceof Request.Director(DirectorOrder order)
         && order.awaitsClients()
