@@ -41,7 +41,6 @@ import dev.sluice.api.trace.ProcessReport;
 import dev.sluice.api.trace.TraceAnswer;
 import dev.sluice.api.trace.WhichAnswer;
 import dev.sluice.api.why.WhyAnswer;
-import java.lang.reflect.InvocationTargetException;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -421,25 +420,12 @@ public enum Operation {
   }
 
   /**
-   * Parses the request by calling the {@code static read(Fields)} method of its record through
-   * reflection. A record without components needs no such method.
+   * Parses the request.
    *
    * @throws IllegalArgumentException if the request is invalid; the message says why
    */
   public Request read(RequestFields in) {
-    Class<? extends Record> type = Objects.requireNonNull(requestType);
-    try {
-      return (Request)
-          (fields().isEmpty()
-              ? type.getDeclaredConstructor().newInstance()
-              : type.getDeclaredMethod("read", RequestFields.class).invoke(null, in));
-    } catch (ReflectiveOperationException e) {
-      if (e instanceof InvocationTargetException
-          && e.getCause() instanceof RuntimeException cause) {
-        throw cause;
-      }
-      throw new IllegalStateException(type + " needs a static method read(Fields)", e);
-    }
+    return RequestReader.read(Objects.requireNonNull(requestType), in);
   }
 
   /** Returns the JSON names of the request's fields. */
