@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
  * and the addresses in the kernel. The result is a {@link Serving} state, which is computed on
  * demand; no other part keeps a copy.
  *
- * <p>That state determines how the data plane forwards a service ({@link #forPlane}), whether
- * {@code ha_suspend} pauses its checks, and whether its connections are synchronized to the peers.
- * The director updates the table on the core thread.
+ * <p>That state determines how the data plane forwards a service ({@link #featuresForPlane}),
+ * whether {@code ha_suspend} pauses its checks, and whether its connections are synchronized to the
+ * peers. The director updates the table on the core thread.
  */
 public final class VipOwnershipTable {
   /**
@@ -227,7 +227,7 @@ public final class VipOwnershipTable {
   /**
    * Returns the state of a firewall-mark service. Such a service belongs to another director only
    * if all of its addresses do. The data plane keeps forwarding it in every VRRP state, because the
-   * route lookup of {@link #forPlane} is not possible for such a service.
+   * route lookup of {@link #featuresForPlane} is not possible for such a service.
    */
   private Serving servingByMark(VirtualServer.Key service) {
     List<Serving> states = addressesOf(service).stream().map(this::serving).toList();
@@ -411,19 +411,19 @@ public final class VipOwnershipTable {
    * clients. A client that connects just as the address appears then gets no reply and retries a
    * second later, whereas the kernel's own stack would reset the connection.
    */
-  public ServiceTable.Service forPlane(ServiceTable.Service service) {
+  public ServiceTable.Features featuresForPlane(ServiceTable.Service service) {
     Serving serving = serving(service.key());
     if (localServerServices.contains(service.key())) {
       // Use the same condition in every VRRP state, so that no client packet reaches the kernel's
       // stack while the VIP moves.
-      return (serving.isHere() ? service : withoutIdleProbes(service))
+      return (serving.isHere() ? service.features() : withoutIdleProbes(service))
           .withActivation(Activation.EXCEPT_FROM_DIRECTORS);
     }
     if (serving == Serving.STANDBY && mayLoop(service)) {
       return withoutIdleProbes(service).withActivation(Activation.NEVER);
     }
     return switch (serving) {
-      case BY_MARK, MASTER, HELD, LOCAL -> service.withActivation(Activation.ALWAYS);
+      case BY_MARK, MASTER, HELD, LOCAL -> service.features().withActivation(Activation.ALWAYS);
       case STANDBY, WITHDRAWN, UNKNOWN, UNRECOGNIZED ->
           withoutIdleProbes(service).withActivation(Activation.ALWAYS);
       case ELSEWHERE ->
@@ -448,13 +448,13 @@ public final class VipOwnershipTable {
   }
 
   /**
-   * Returns the service without probes of idle clients. The clients belong to another director, so
-   * this director must not send them unsolicited packets.
+   * Returns the service's features without probes of idle clients. The clients belong to another
+   * director, so this director must not send them unsolicited packets.
    */
-  private static ServiceTable.Service withoutIdleProbes(ServiceTable.Service s) {
-    return !s.features().probesIdleClients()
-        ? s
-        : s.withFeatures(s.features().withProbesIdleClients(false));
+  private static ServiceTable.Features withoutIdleProbes(ServiceTable.Service s) {
+    return s.features().probesIdleClients()
+        ? s.features().withProbesIdleClients(false)
+        : s.features();
   }
 
   /**
@@ -474,23 +474,22 @@ public final class VipOwnershipTable {
   }
 
   /**
-   * Returns the service with an allow list that contains only the service's own address, which no
-   * client has.
+   * Returns the service's features with an allow list that contains only the service's own address,
+   * which no client has.
    */
-  private static ServiceTable.Service denyingAllClients(ServiceTable.Service service) {
+  private static ServiceTable.Features denyingAllClients(ServiceTable.Service service) {
     InetAddress address = service.key().address();
     var ownPrefix = new ServiceTable.Prefix(address, address.getAddress().length * 8);
     ServiceTable.Features features = service.features();
-    return service.withFeatures(
-        new ServiceTable.Features(
-                features.onePacket(),
-                features.engine(),
-                features.timeouts(),
-                features.lostServer(),
-                new ServiceTable.Access(List.of(ownPrefix), List.of()),
-                features.newConnections(),
-                features.synProxy(),
-                Activation.ALWAYS)
-            .withConnectionLog(features.connectionLog()));
+    return new ServiceTable.Features(
+            features.onePacket(),
+            features.engine(),
+            features.timeouts(),
+            features.lostServer(),
+            new ServiceTable.Access(List.of(ownPrefix), List.of()),
+            features.newConnections(),
+            features.synProxy(),
+            Activation.ALWAYS)
+        .withConnectionLog(features.connectionLog());
   }
 }

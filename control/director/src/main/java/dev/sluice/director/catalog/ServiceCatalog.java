@@ -61,6 +61,7 @@ public final class ServiceCatalog {
   private Map<VirtualServer.Key, Map<RealKey, ServerPauseReason>> withheld = Map.of();
 
   private ServiceTable.Blocked blocked = ServiceTable.Blocked.NOBODY;
+  private List<ServiceTable.Service> lastServices = List.of();
   private long exclusionVersion;
   private long poolVersion;
   private long tableVersion;
@@ -318,9 +319,33 @@ public final class ServiceCatalog {
     all.replaceAll(
         s -> withZeroWeight(passive.applyEjections(s), looping.getOrDefault(s.key(), Set.of())));
     if (!loader.behindFirewall()) {
-      all.replaceAll(addresses::forPlane);
+      for (int i = 0; i < all.size(); i++) {
+        all.set(i, forPlane(all.get(i), i < lastServices.size() ? lastServices.get(i) : null));
+      }
+      lastServices = all;
     }
     return new ServiceTable(all, plan.rules(), blocked);
+  }
+
+  /**
+   * Returns the service as the eBPF data plane is to forward it. The service of the last table is
+   * reused if it is equal, because the data plane skips a service only if it is the same object.
+   */
+  @SuppressWarnings("ReferenceEquality") // comparing all servers would cost what this saves
+  private ServiceTable.Service forPlane(
+      ServiceTable.Service service, ServiceTable.@Nullable Service last) {
+    ServiceTable.Features features = addresses.featuresForPlane(service);
+    if (features == service.features()) {
+      return service;
+    }
+    return last != null
+            && last.reals() == service.reals()
+            && last.key().equals(service.key())
+            && last.scheduling().equals(service.scheduling())
+            && Objects.equals(last.persistence(), service.persistence())
+            && last.features().equals(features)
+        ? last
+        : service.withFeatures(features);
   }
 
   private static ServiceTable.Service withZeroWeight(

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -92,7 +93,12 @@ public final class ClientBlockValidator {
       throw new IllegalArgumentException(
           "the block would have no effect, as " + NO_SERVICE + ": " + USE_FIREWALL);
     }
-    NavigableMap<InetAddress, String> protectedHosts = protectedAddresses();
+    NavigableMap<InetAddress, String> protectedHosts =
+        // Sorting all servers pays only if many networks are looked up.
+        protectedAddresses(
+            blocks.size() == 1
+                ? ClientBlockEditor.network(blocks.getFirst())::contains
+                : _ -> true);
     for (ServiceChange block : blocks) {
       if (block.force() == null) {
         validate(ClientBlockEditor.network(block), protectedHosts);
@@ -136,7 +142,7 @@ public final class ClientBlockValidator {
    * message. They include the VIPs and the local addresses, because with full NAT the servers' logs
    * show one of these in place of each client, and an operator might block it by mistake.
    */
-  private NavigableMap<InetAddress, String> protectedAddresses() {
+  private NavigableMap<InetAddress, String> protectedAddresses(Predicate<InetAddress> mayMatter) {
     NavigableMap<InetAddress, String> descriptions = new TreeMap<>(ADDRESS_ORDER);
     addresses
         .serviceAddresses()
@@ -150,7 +156,9 @@ public final class ClientBlockValidator {
     Set<InetAddress> local = new HashSet<>();
     for (VirtualServer service : sources.plan().pools().values()) {
       for (RealServer real : service.realServers()) {
-        descriptions.put(real.address(), server);
+        if (mayMatter.test(real.address())) {
+          descriptions.put(real.address(), server);
+        }
         local.addAll(real.forwarding().fullNat().localAddresses());
       }
       VirtualServer.SorryServer sorry = service.pool().sorryServer();

@@ -248,11 +248,15 @@ public final class OverrideEditor {
             : List.of();
     long more = selected.stream().filter(member -> overrideOf(member) == null).count();
     boolean isCompact =
-        (!selected.isEmpty() && compact.holds(change))
+        compact.holds(change)
             || (selected.size() > MANY_SERVICES && compactIsKnown)
             || (selected.size() > 1 && overrides.size() + more > MAX_OVERRIDES);
-    if (!isCompact) {
+    if (selected.isEmpty()) {
       editAdminState(change, edit);
+      return;
+    }
+    if (!isCompact) {
+      selected.forEach(member -> edit(member, edit));
       return;
     }
     ServiceOverride state = edit.apply(OverrideFactory.empty("", null, now));
