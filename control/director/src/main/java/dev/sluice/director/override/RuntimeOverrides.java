@@ -116,7 +116,7 @@ public record RuntimeOverrides(
         changes.computeIfAbsent(key, _ -> new ArrayList<>()).add(o);
       }
     }
-    Map<CompactDrain, @Nullable AdminState> states = new IdentityHashMap<>();
+    IdentityHashMap<CompactDrain, @Nullable AdminState> states = new IdentityHashMap<>();
     compact.all().forEach(drain -> states.put(drain, adminState(drain.override(), now)));
     services.replaceAll((key, service) ->
         changes.containsKey(key) || compact.mayApplyTo(service)
@@ -149,7 +149,7 @@ public record RuntimeOverrides(
   private VirtualServer applyToService(
       VirtualServer service,
       List<ServiceOverride> overrides,
-      Map<CompactDrain, @Nullable AdminState> compactStates,
+      IdentityHashMap<CompactDrain, @Nullable AdminState> compactStates,
       @Nullable SitePlacement site,
       Instant now) {
     var reals = new ArrayList<>(service.realServers());
