@@ -3,6 +3,7 @@ package dev.sluice.daemon.override;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.sluice.api.ApiJson;
+import dev.sluice.api.override.AddressOrder;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChange.Operation;
 import dev.sluice.api.override.ServiceChanges;
@@ -13,6 +14,9 @@ import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.daemon.DamagedFiles;
 import dev.sluice.director.Director;
+import dev.sluice.director.override.ClientBlocks;
+import dev.sluice.director.override.CompactDrain;
+import dev.sluice.director.override.CompactDrains;
 import dev.sluice.director.override.RuntimeOverrides;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.ClockReading;
@@ -386,5 +390,36 @@ class OverrideStoreTest {
     assertThat(keeper.file.awaitStored()).isNull();
     var next = new Node(false);
     assertThat(next.file.load().shared()).isEqualTo(shared);
+  }
+
+  @Test
+  void aDrainInAllServicesIsReadAsItWasStored() {
+    ServiceOverride drain =
+        new ServiceOverride(
+                "*",
+                "10.0.0.5",
+                null,
+                "drain",
+                "2026-11-01T12:00:00Z",
+                null,
+                null,
+                false,
+                false,
+                null)
+            .named("web1")
+            .withExceptions(List.of("10.0.0.5:80 of 192.0.2.9:80/tcp"));
+    var stored =
+        new DirectorEffect.StoreOverrides(
+            new RuntimeOverrides(
+                List.of(),
+                Map.of(),
+                ClientBlocks.NONE,
+                new CompactDrains(List.of(CompactDrain.of(drain)))),
+            List.of(),
+            List.of(new AddressOrder("web1", "10.0.0.5", "drain", List.of(), true)));
+    var file = new OverrideStore(folder);
+    file.store(stored);
+    assertThat(file.awaitStored()).isNull();
+    assertThat(new OverrideStore(folder).load()).isEqualTo(stored);
   }
 }

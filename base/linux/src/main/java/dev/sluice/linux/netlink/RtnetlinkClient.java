@@ -131,11 +131,26 @@ public final class RtnetlinkClient implements AutoCloseable {
 
   /** All routes of all tables, of IPv4 and IPv6. */
   public List<Route> routes() {
+    return routesWith(_ -> {});
+  }
+
+  /** Passes each route on while the listing runs. An exception of the action ends the listing. */
+  void forEachRoute(Consumer<Route> action) {
+    List<Route> _ = routesWith(action);
+  }
+
+  private List<Route> routesWith(Consumer<Route> action) {
     return dump(
         RtnetlinkConstants.GETROUTE,
         RtnetlinkConstants.NEWROUTE,
         out -> routeHeader(out, Sockaddr.AF_UNSPEC, 0),
-        in -> RtnetlinkCodec.isCloned(in) ? null : RtnetlinkCodec.route(in),
+        in -> {
+          Route route = RtnetlinkCodec.isCloned(in) ? null : RtnetlinkCodec.route(in);
+          if (route != null) {
+            action.accept(route);
+          }
+          return route;
+        },
         "list routes");
   }
 

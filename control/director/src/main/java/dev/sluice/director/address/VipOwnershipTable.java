@@ -402,8 +402,8 @@ public final class VipOwnershipTable {
   }
 
   /**
-   * Returns a service as the data plane should get it, with a forwarding condition that matches the
-   * service's {@link Serving} state.
+   * Returns a service's features as the data plane should get them, with a forwarding condition
+   * that matches the service's {@link Serving} state.
    *
    * <p>If the address may appear at any moment, the data plane does a route lookup for each packet,
    * and forwards only while the address is local. If the host has no route to the address, its

@@ -6,6 +6,7 @@ import dev.sluice.linux.netlink.InterfaceAddress;
 import dev.sluice.linux.netlink.Link;
 import dev.sluice.linux.netlink.Neighbour;
 import dev.sluice.linux.netlink.Route;
+import dev.sluice.linux.netlink.RouteRanges;
 import dev.sluice.linux.netlink.RtnetlinkClient;
 import dev.sluice.linux.netlink.VrfRouteLookup;
 import dev.sluice.lvs.symptom.Symptom;
@@ -19,7 +20,9 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +40,9 @@ public final class LinkFaultProbe {
 
   /** The maximum number of addresses in one probe. If there are more, a random subset is probed. */
   private static final int MAX_TARGETS = 128;
+
+  /** The number of lookups from which it is faster to list the routes first. */
+  private static final int MANY_LOOKUPS = 1_000;
 
   /** The index of the loopback interface, which is the same in every network namespace. */
   private static final int LOOPBACK = 1;
@@ -154,10 +160,10 @@ public final class LinkFaultProbe {
   /** Returns those of the addresses that belong to this host or are on one of its links. */
   public static Set<InetAddress> localOrOnLink(Set<InetAddress> addresses) {
     try (var netlink = RtnetlinkClient.open()) {
-      var routes = new VrfRouteLookup(netlink);
+      Function<InetAddress, Optional<Route>> routes = lookUpMany(netlink, addresses.size());
       return addresses.stream()
           .filter(a -> {
-            Route route = route(routes, a);
+            Route route = routes.apply(a).orElse(null);
             return route != null
                 && (route.local() || (route.forwards() && route.gateway() == null));
           })
@@ -165,12 +171,24 @@ public final class LinkFaultProbe {
     }
   }
 
+  /** Returns a lookup for this many addresses. If they are many, it asks once for each range. */
+  private static Function<InetAddress, Optional<Route>> lookUpMany(
+      RtnetlinkClient netlink, int count) {
+    var routes = new VrfRouteLookup(netlink);
+    RouteRanges ranges = count < MANY_LOOKUPS ? null : RouteRanges.read(count).orElse(null);
+    Map<Object, Optional<Route>> known = new HashMap<>();
+    return address ->
+        known.computeIfAbsent(
+            ranges == null ? address : ranges.rangeOf(address),
+            _ -> Optional.ofNullable(route(routes, address)));
+  }
+
   private static Map<InetAddress, InetAddress> routers(
       RtnetlinkClient netlink, Set<InetAddress> servers) {
     Map<InetAddress, InetAddress> routers = new HashMap<>();
-    var routes = new VrfRouteLookup(netlink);
+    Function<InetAddress, Optional<Route>> routes = lookUpMany(netlink, servers.size());
     for (InetAddress server : servers) {
-      Route route = route(routes, server);
+      Route route = routes.apply(server).orElse(null);
       InetAddress gateway = route == null || !route.forwards() ? null : route.gateway();
       if (gateway != null) {
         routers.put(server, gateway);
