@@ -80,6 +80,7 @@
     <jline.version>4.7.1</jline.version>
     <commons-io.version>2.22.0</commons-io.version>
     <dnsjava.version>3.7.1</dnsjava.version>
+    <fastcsv.version>4.4.1</fastcsv.version>
     <slf4j.version>2.0.20</slf4j.version>
     <dbus-java.version>5.2.2</dbus-java.version>
     <angus-mail.version>2.0.5</angus-mail.version>
@@ -249,6 +250,11 @@
         <groupId>dnsjava</groupId>
         <artifactId>dnsjava</artifactId>
         <version>${dnsjava.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>de.siegmar</groupId>
+        <artifactId>fastcsv</artifactId>
+        <version>${fastcsv.version}</version>
       </dependency>
       <dependency>
         <groupId>org.slf4j</groupId>

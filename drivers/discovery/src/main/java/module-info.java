@@ -5,6 +5,7 @@
 module dev.sluice.discovery {
   requires transitive dev.sluice.config;
   requires transitive dev.sluice.linux;
+  requires de.siegmar.fastcsv;
   requires org.dnsjava;
   requires static transitive org.jspecify;
 

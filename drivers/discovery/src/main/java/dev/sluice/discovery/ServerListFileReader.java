@@ -22,7 +22,8 @@ import java.util.concurrent.Semaphore;
  */
 final class ServerListFileReader {
   private static final int MAX_BYTES = 1 << 20;
-  private static final String SYNTAX_REMEDY = "write ADDRESS [PORT] [weight N] on each line";
+  private static final String SYNTAX_REMEDY =
+      "write ADDRESS [PORT] [weight N] on each line, or CSV with a column titled address";
 
   /** A large file needs megabytes while it is parsed, so only two of them are read at a time. */
   private static final Semaphore LARGE_READS = new Semaphore(2);
@@ -69,6 +70,58 @@ final class ServerListFileReader {
    */
   static ServerListing parse(String text, boolean worldReadable) throws ServerSourceException {
     List<String> lines = text.lines().toList();
+    ServerListing listing;
+    try {
+      listing = parseTableOrLines(lines);
+    } catch (ParseException e) {
+      int i = e.getErrorOffset();
+      throw new ServerSourceException(
+          mayQuote(lines, worldReadable)
+              ? "line %d, %s, is not a valid server: %s"
+                  .formatted(i + 1, ServerListLineParser.quote(lines.get(i)), e.getMessage())
+              : "line " + (i + 1) + " is not a valid server (not quoted, as the file is private)",
+          SYNTAX_REMEDY);
+    }
+    List<DiscoveredServer> servers = listing.servers();
+    // A missing final line break suggests truncation. A full disk may cut 192.0.2.21 to 192.0.2.2,
+    // and the servers after it would seem to have been removed.
+    String rest = text.substring(Math.max(text.lastIndexOf('\n'), text.lastIndexOf('\r')) + 1);
+    if (rest.isBlank() || servers.isEmpty()) {
+      return listing;
+    }
+    return new ServerListing(
+        servers,
+        new ServerListing.TruncationHint(
+            "line %d, %s, has no line break, as if the file were cut off"
+                .formatted(lines.size(), ServerListLineParser.quote(rest)),
+            "end the last line with a line break, too; if its writer does, see whether the disk is"
+                + " full"),
+        listing.ignoredColumns());
+  }
+
+  /**
+   * Reads a file with a header by its columns. Below the header {@code address,port[,weight]},
+   * lines of the plain format are valid too.
+   *
+   * @throws ParseException with the index of the line as its offset
+   */
+  private static ServerListing parseTableOrLines(List<String> lines) throws ParseException {
+    ServerListTable table = ServerListTable.find(lines);
+    if (table == null) {
+      return parseLines(lines);
+    }
+    try {
+      return new ServerListing(table.servers(), null, table.ignoredColumns());
+    } catch (ParseException inTable) {
+      try {
+        return parseLines(lines);
+      } catch (ParseException inLines) {
+        throw inLines.getErrorOffset() > inTable.getErrorOffset() ? inLines : inTable;
+      }
+    }
+  }
+
+  private static ServerListing parseLines(List<String> lines) throws ParseException {
     List<DiscoveredServer> servers = new ArrayList<>();
     int columns = 0;
     for (int i = 0; i < lines.size(); i++) {
@@ -80,27 +133,10 @@ final class ServerListFileReader {
       try {
         servers.addAll(line.servers(columns == 3));
       } catch (ParseException e) {
-        throw new ServerSourceException(
-            mayQuote(lines, worldReadable)
-                ? "line %d, %s, is not a valid server: %s"
-                    .formatted(i + 1, ServerListLineParser.quote(lines.get(i)), e.getMessage())
-                : "line " + (i + 1) + " is not a valid server (not quoted, as the file is private)",
-            SYNTAX_REMEDY);
+        throw new ParseException(e.getMessage(), i);
       }
     }
-    // A missing final line break suggests truncation. A full disk may cut 192.0.2.21 to 192.0.2.2,
-    // and the servers after it would seem to have been removed.
-    String rest = text.substring(Math.max(text.lastIndexOf('\n'), text.lastIndexOf('\r')) + 1);
-    if (rest.isBlank() || servers.isEmpty()) {
-      return new ServerListing(servers, null);
-    }
-    return new ServerListing(
-        servers,
-        new ServerListing.TruncationHint(
-            "line %d, %s, has no line break, as if the file were cut off"
-                .formatted(lines.size(), ServerListLineParser.quote(rest)),
-            "end the last line with a line break, too; if its writer does, see whether the disk is"
-                + " full"));
+    return new ServerListing(servers, null);
   }
 
   private static boolean mayQuote(List<String> lines, boolean worldReadable) {

@@ -70,10 +70,7 @@ public final class ServerListFileValidator {
         String effect = "the daemon uses it only if it removes no server";
         warn(service, source, hint.fact(), effect, hint.remedy());
       }
-      String ignored = accepted.ignored();
-      if (ignored != null) {
-        warn(service, source, ignored, "", ServerListing.UNUSABLE_ADDRESS_REMEDY);
-      }
+      accepted.ignored().forEach(d -> warn(service, source, d.fact(), "", d.remedy()));
       String twice = ServiceWithDiscoveredServers.duplicateWarning(source, accepted.servers());
       if (twice != null) {
         warn(service, source, twice, "", "list it once");

@@ -35,7 +35,14 @@ final class ServerListLineParser {
   private static final Pattern BRACKETS = Pattern.compile("\\[([\\p{XDigit}:.]+)](?::(.*))?");
   private static final Pattern IPV6 =
       Pattern.compile("(\\p{XDigit}*:\\p{XDigit}*:[\\p{XDigit}:.]*)(?:/128)?()");
-  private static final Pattern NUMBER = Pattern.compile("\\d{1,9}");
+
+  /**
+   * A whole number, which a spreadsheet may write as 8080.0. In 1.000, the point could also
+   * separate thousands.
+   */
+  private static final Pattern NUMBER =
+      Pattern.compile("(?!\\d{1,3}[.,]000$)(\\d{1,9})(?:[.,]0+)?");
+
   private static final Set<String> ADDRESS_TITLES = Set.of("address", "ip", "host", "server");
 
   private final Deque<String> tokens = new ArrayDeque<>();
@@ -45,6 +52,9 @@ final class ServerListLineParser {
     SEPARATORS.splitAsStream(content).filter(token -> !token.isEmpty()).forEach(tokens::add);
     if (!tokens.isEmpty() && tokens.getFirst().startsWith("!")) {
       tokens.clear(); // '!' starts a comment, as in keepalived.conf.
+    }
+    if (content.matches("(?i)\"?sep=.\"?[,;]*")) {
+      tokens.clear(); // This line tells a spreadsheet the separator.
     }
   }
 
@@ -59,9 +69,39 @@ final class ServerListLineParser {
     return known && ADDRESS_TITLES.contains(titles.getFirst()) ? titles.size() : 0;
   }
 
+  boolean isEmpty() {
+    return tokens.isEmpty();
+  }
+
   /** Returns whether the first token has the form of an IP address. */
   boolean beginsWithAddress() {
     return !tokens.isEmpty() && endpoint(tokens.getFirst()) != null;
+  }
+
+  /** Returns whether any token has the form of an IP address. */
+  boolean hasAddress() {
+    // The time of day in a title looks like an IPv6 address.
+    return tokens.stream()
+        .anyMatch(token -> endpoint(token) != null && !token.matches("\\d\\d?:\\d\\d:\\d\\d"));
+  }
+
+  /** Parses the cells of a table's row, of which all but the address may be empty. */
+  static DiscoveredServer ofCells(String address, String port, String weight, String name)
+      throws ParseException {
+    if (endpoint(address) == null) {
+      throw new ParseException(address.isEmpty() ? "its address is empty" : noAddress(address), 0);
+    }
+    DiscoveredServer server = new ServerListLineParser(address).servers(false).getFirst();
+    int number = port.isEmpty() ? server.port() : port(port);
+    if (server.port() != 0 && server.port() != number) {
+      throw new ParseException("it has two ports, " + server.port() + " and " + number, 0);
+    }
+    return new DiscoveredServer(
+        server.address(),
+        number,
+        weight.isEmpty() ? null : number(weight, "a weight from 0 to 999999999"),
+        0,
+        name.isEmpty() ? null : validName(name));
   }
 
   /**
@@ -105,7 +145,7 @@ final class ServerListLineParser {
     } else if (!weightColumn) {
       throw new ParseException(quote(tokens.getFirst()) + " could be a second port or a weight", 0);
     }
-    return Integer.valueOf(tokens.removeFirst());
+    return number(tokens.removeFirst(), "a weight");
   }
 
   private @Nullable String name() throws ParseException {
@@ -113,7 +153,10 @@ final class ServerListLineParser {
       return null;
     }
     tokens.removeFirst();
-    String name = tokens.isEmpty() ? "" : tokens.removeFirst();
+    return validName(tokens.isEmpty() ? "" : tokens.removeFirst());
+  }
+
+  private static String validName(String name) throws ParseException {
     String fault = ObjectNames.validationError(name);
     if (fault != null) {
       throw new ParseException(quote(name) + ": " + fault, 0);
@@ -148,10 +191,26 @@ final class ServerListLineParser {
   }
 
   private static int port(String text) throws ParseException {
-    if (!NUMBER.matcher(text).matches() || Integer.parseInt(text) > 65535) {
-      throw new ParseException(quote(text) + " is not a port from 1 to 65535", 0);
+    String expected = "a port from 1 to 65535";
+    int port = number(text, expected);
+    if (port > 65535) {
+      throw new ParseException(quote(text) + " is not " + expected, 0);
     }
-    return Integer.parseInt(text);
+    return port;
+  }
+
+  private static int number(String text, String expected) throws ParseException {
+    Matcher number = NUMBER.matcher(text);
+    if (!number.matches()) {
+      boolean grouped = text.matches("\\d{1,3}[.,'\\p{Z}]\\d{3}");
+      throw new ParseException(
+          quote(text)
+              + (grouped
+                  ? " may have decimals or a thousands separator; write only digits"
+                  : " is not " + expected),
+          0);
+    }
+    return Integer.parseInt(number.group(1));
   }
 
   private static String noAddress(String token) {

@@ -1,6 +1,8 @@
 package dev.sluice.discovery;
 
 import dev.sluice.linux.Addresses;
+import dev.sluice.linux.Diagnosis;
+import dev.sluice.linux.Wording;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -16,9 +18,19 @@ import org.jspecify.annotations.Nullable;
  * remove working servers. It does no I/O.
  *
  * @param truncationHint why the list may be incomplete, or null if nothing suggests that
+ * @param ignoredColumns the quoted titles of the columns of a table that are not read
  */
-record ServerListing(List<DiscoveredServer> servers, @Nullable TruncationHint truncationHint) {
-  static final String UNUSABLE_ADDRESS_REMEDY = "make the source list the servers' own addresses";
+record ServerListing(
+    List<DiscoveredServer> servers,
+    @Nullable TruncationHint truncationHint,
+    List<String> ignoredColumns) {
+  private static final String UNUSABLE_ADDRESS_REMEDY =
+      "make the source list the servers' own addresses";
+  private static final int MAX_NAMED_COLUMNS = 10;
+
+  ServerListing(List<DiscoveredServer> servers, @Nullable TruncationHint truncationHint) {
+    this(servers, truncationHint, List.of());
+  }
 
   /** A sign that the list is truncated, and what the operator can do about it. */
   record TruncationHint(String fact, String remedy) {}
@@ -27,9 +39,9 @@ record ServerListing(List<DiscoveredServer> servers, @Nullable TruncationHint tr
    * A list that may be used.
    *
    * @param servers the servers in canonical order; those of the best priority have priority 0
-   * @param ignored a message about the addresses that were left out, or null if there are none
+   * @param ignored the warnings about addresses and columns that were left out
    */
-  record Accepted(List<DiscoveredServer> servers, @Nullable String ignored) {}
+  record Accepted(List<DiscoveredServer> servers, List<Diagnosis> ignored) {}
 
   /**
    * Validates the list, and returns the usable servers of the given address family.
@@ -74,11 +86,20 @@ record ServerListing(List<DiscoveredServer> servers, @Nullable TruncationHint tr
     }
     int best = usable.getFirst().priority();
     usable.replaceAll(s -> s.withPriority(s.priority() - best));
-    return new Accepted(
-        usable,
-        refused.isEmpty()
-            ? null
-            : "addresses that cannot serve are ignored: " + describeRefused(refused, unusable));
+    List<Diagnosis> ignored = new ArrayList<>();
+    if (!refused.isEmpty()) {
+      ignored.add(
+          new Diagnosis(
+              "addresses that cannot serve are ignored: " + describeRefused(refused, unusable),
+              UNUSABLE_ADDRESS_REMEDY));
+    }
+    if (!ignoredColumns.isEmpty()) {
+      ignored.add(
+          new Diagnosis(
+              "these columns are ignored: " + Wording.abbreviate(ignoredColumns, MAX_NAMED_COLUMNS),
+              "delete them, or title them port, weight or name"));
+    }
+    return new Accepted(usable, ignored);
   }
 
   private static String describeRefused(List<InetAddress> refused, ServerAddressFilter unusable) {

@@ -207,10 +207,7 @@ public final class ServerSourcePoller implements AutoCloseable {
   private synchronized void onSuccess(ServerListing.Accepted list) {
     State before = state;
     List<DiscoveredServer> servers = list.servers();
-    Diagnosis warning =
-        list.ignored() == null
-            ? null
-            : new Diagnosis(list.ignored(), ServerListing.UNUSABLE_ADDRESS_REMEDY);
+    Diagnosis warning = list.ignored().isEmpty() ? null : list.ignored().getFirst();
     setState(new State(servers, Instant.now(), null, warning));
     if (!closed && before.fault != null) {
       events.accept(new DiscoveryEvent.Recovered(origin.label()));

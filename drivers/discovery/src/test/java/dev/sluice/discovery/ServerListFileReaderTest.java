@@ -35,6 +35,11 @@ class ServerListFileReaderTest {
         "\ufeff192.0.2.21\u00a08080\tWeight 2 # one\r\ufeff[2001:db8::22] 80\r",
         "192.0.2.21:8080 weight 2, [2001:db8::22]:80\n",
         "! web\nAddress;Port;Weight\n\"192.0.2.21\";8080;2\n;;\n\"2001:db8::22\";80;\n",
+        "sep=;\r\nWeight;Site;Port;IP Address\r\n2,0;\"a;\nb\";8080.0;192.0.2.21\r\n;#N/A;80;2001:db8::22\r\n",
+        "Web servers, 09:15:07\n\nhost\tip\tweight\nweb1\t192.0.2.21:8080\t2\n# old\nweb2\t[2001:db8::22]:80\n",
+        "sep=,\n192.0.2.21,8080.0,weight 2\n2001:db8::22,80.0\n",
+        "address,port,weight\n192.0.2.21:8080 weight 2 # one, two\n\"2001:db8::22,80\"\n",
+        "server port weight\n192.0.2.21 8080 2\n2001:db8::22 80\n",
         "192.0.2.21/32 8080 weight 2\n2001:db8::22/128 80"
       })
   void allTheseSayTheSame(String text) throws ServerSourceException {
@@ -64,6 +69,32 @@ class ServerListFileReaderTest {
         .hasMessageContainingAll("line 2, '" + line + "'", cause);
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "ip,address|192.0.2.21,192.0.2.22|the columns 'ip' and 'address' mean the same",
+        "weight;ip|1.000;192.0.2.21|decimals or a thousands separator",
+        "weight;ip|1,5;192.0.2.21|is not a weight",
+        "port,ip|80,192.0.2.21:81|two ports",
+        "port,ip|80,|its address is empty",
+        "port,host|80,web.example.com|real_server dns",
+        "weight,ip|1,192.0.2.21,80|is in a column without a title",
+        "ip,note|192.0.2.21,\"open|never closed"
+      })
+  void anAmbiguousTableIsRefusedWithItsCause(String header, String row, String cause) {
+    assertThatThrownBy(() -> ServerListFileReader.parse(header + "\n" + row + "\n", true))
+        .hasMessageContaining(cause);
+  }
+
+  @Test
+  void anEmptyCellShiftsNoOther() throws ServerSourceException {
+    assertThat(
+            lines(
+                ServerListFileReader.parse("address,port,weight,name\n192.0.2.21,,3,web1\n", true)))
+        .containsExactly("192.0.2.21 weight 3 name web1");
+  }
+
   @Test
   void neitherSecretsNorControlCharactersAreQuoted() {
     assertThatThrownBy(() -> ServerListFileReader.parse("password=swordfish\n", false))
@@ -90,6 +121,7 @@ class ServerListFileReaderTest {
     "'127.0.0.1\n', loopback",
     "'192.0.2.21\n192.0.2.10\n', the service itself",
     "192.0.2.21, no line break",
+    "'rack,ip\n7,192.0.2.21\n', these columns are ignored: 'rack'",
     "'192.0.2.21 5\n', listed with port 5",
     "'192.0.2.21 weight 1\n192.0.2.21 weight 2\n', listed twice"
   })
