@@ -3,7 +3,7 @@
  * files.
  */
 module dev.sluice.config {
-  requires dev.sluice.linux;
+  requires transitive dev.sluice.linux;
   requires static transitive org.jspecify;
 
   exports dev.sluice.config;
