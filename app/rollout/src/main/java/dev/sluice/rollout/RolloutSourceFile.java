@@ -18,6 +18,7 @@ import dev.sluice.daemon.history.LocalRollback;
 import dev.sluice.daemon.reload.RolloutPreview;
 import dev.sluice.linux.Diagnosis;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.LimitedFile;
 import dev.sluice.linux.process.DaemonUser;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -173,7 +174,7 @@ public record RolloutSourceFile(
     try {
       // A pipe can be read only once, and a large file is slow to parse.
       if (!Files.isRegularFile(file)
-          || !Files.readString(file, StandardCharsets.ISO_8859_1).contains("include")) {
+          || !new String(LimitedFile.read(file), StandardCharsets.ISO_8859_1).contains("include")) {
         return Optional.empty();
       }
     } catch (IOException _) {

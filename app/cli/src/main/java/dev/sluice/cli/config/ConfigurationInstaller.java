@@ -15,6 +15,7 @@ import dev.sluice.daemon.history.LocalChange;
 import dev.sluice.daemon.history.LocalDirectorFiles;
 import dev.sluice.daemon.history.StagedFiles;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.LimitedFile;
 import dev.sluice.linux.process.DaemonUser;
 import dev.sluice.rollout.UndoneChangeCheck;
 import dev.sluice.rollout.WorkingCopy;
@@ -42,7 +43,7 @@ final class ConfigurationInstaller implements AutoCloseable {
     this.terminal = context.terminal();
     this.file = file;
     try (var _ = DaemonUser.at(file)) {
-      text = Files.readAllBytes(file);
+      text = LimitedFile.read(file);
       readers = Readers.of(file);
     } catch (IOException e) {
       throw CommandException.failed("cannot read " + file + ": " + FileError.reason(e));

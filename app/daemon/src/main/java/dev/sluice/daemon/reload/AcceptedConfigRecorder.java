@@ -9,9 +9,9 @@ import dev.sluice.config.LoadResult;
 import dev.sluice.daemon.history.AcceptedConfigStore;
 import dev.sluice.daemon.history.ChangeNote;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.LimitedFile;
 import dev.sluice.linux.thread.BackgroundPoll;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -142,7 +142,7 @@ final class AcceptedConfigRecorder {
       try {
         FileError.requireRegularFile(file.toRealPath());
         files.add(
-            FileText.of(name, Files.readAllBytes(file), Readers.of(file, main.resolveSibling(""))));
+            FileText.of(name, LimitedFile.read(file), Readers.of(file, main.resolveSibling(""))));
       } catch (IOException _) {
         // The caller notices the missing file when it compares the checksums.
       }
