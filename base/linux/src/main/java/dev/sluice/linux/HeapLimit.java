@@ -9,8 +9,11 @@ public record HeapLimit(long bytes) {
   /** The limit of this process. */
   public static final HeapLimit OF_PROCESS = new HeapLimit(Runtime.getRuntime().maxMemory());
 
-  /** What a daemon needs without any service, including the space for new objects. */
-  private static final long BASE_BYTES = 40L << 20;
+  /**
+   * What a daemon needs without any service. This includes a margin, because with 512 MB, a full
+   * heap leaves too little for the JVM and the BPF maps.
+   */
+  private static final long BASE_BYTES = 88L << 20;
 
   /** Returns the share for raw input, which is copied several times while it is decoded. */
   public long inputBytes() {

@@ -48,7 +48,7 @@ class OversizedConfigTest {
             group -> assertThat(group).contains("1600000 servers in all", heap, "; 1 left"),
             hidden -> assertThat(hidden).contains("more than 1000000 times", "; 1 left"),
             binary -> assertThat(binary).contains("a NUL byte", "; 1 left"),
-            fits -> assertThat(fits).isEqualTo("null; 2501 left"));
+            fits -> assertThat(fits).isEqualTo("null; 2001 left"));
   }
 
   /** Includes one large file after the other, and prints the refusal and the services left. */
@@ -73,7 +73,7 @@ class OversizedConfigTest {
               () -> "\0\n".repeat(300_000),
               () ->
                   repeat(
-                      2_500,
+                      2_000,
                       i -> SERVICE.formatted(1000 + i, repeat(2, j -> server.formatted(21 + j)))));
       for (Supplier<String> text : texts) {
         Files.writeString(part, text.get());
