@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 /** One build's daemon in a lab of its own, on which {@link CommandBench} times commands. */
 final class CommandTarget implements AutoCloseable {
@@ -57,12 +58,13 @@ final class CommandTarget implements AutoCloseable {
         ConfigBlocks.instance(200, advertSeconds, "10.99.0.100/16")
             + "api {\n  listen 127.0.0.1:9180\n}\n";
     director = LabDirector.sluice(host, launcher, head + file.text(1));
-    folder = director.configurationFile().getParent();
+    folder = Objects.requireNonNull(director.configurationFile().getParent());
     director.environment(
         "SLUICE_JAVA_OPTS",
         "-Xlog:gc:file=%s %s"
             .formatted(
-                folder.resolve("gc.log"), System.getenv().getOrDefault("SLUICE_JAVA_OPTS", "")));
+                director.configurationFile().resolveSibling("gc.log"),
+                System.getenv().getOrDefault("SLUICE_JAVA_OPTS", "")));
     try {
       Files.copy(director.configurationFile(), folder.resolve("a.conf"));
       Files.writeString(folder.resolve("b.conf"), head + file.text(2));
