@@ -62,12 +62,12 @@ public final class AdvertGapExecutor implements Executor {
       }
     }
     long best = 0;
-    long longest = 0;
+    long maxGap = 0;
     for (long at : due.headSet(MAX_WAIT_NANOS, true)) {
       long gap = due.tailSet(at, false).getFirst() - at;
-      if (gap > longest) {
+      if (gap > maxGap) {
         best = at;
-        longest = gap;
+        maxGap = gap;
       }
     }
     return masters.isEmpty() ? 0 : best + SEND_NANOS;

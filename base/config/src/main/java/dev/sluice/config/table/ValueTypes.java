@@ -210,12 +210,6 @@ public final class ValueTypes {
    * null for any other text. An example is {@code 80;}, written out of habit from other languages.
    */
   public static @Nullable Long leadingNumber(String text) {
-    if (!text.isEmpty()
-        && text.length() <= 18
-        && Character.isDigit(text.charAt(0))
-        && isNumber(text)) {
-      return Long.valueOf(text); // the usual case, without the cost of the pattern
-    }
     Matcher number = LEADING_NUMBER.matcher(text);
     return number.matches() ? Long.valueOf(number.group(1)) : null;
   }

@@ -4,6 +4,7 @@ import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
 import dev.sluice.director.override.CompactDrains;
 import dev.sluice.lvs.ServiceTable.RealKey;
+import dev.sluice.lvs.pool.ServicePool;
 import dev.sluice.sync.DrainedServerUsage.ServerId;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -89,5 +90,15 @@ final class CompactDrainQueue {
     int before = pending.size();
     batch.stream().filter(finished).forEach(pending::remove);
     return pending.size() < before;
+  }
+
+  /** Returns a server of a pool, without building an index of all its servers. */
+  static @Nullable RealServer configuredServer(@Nullable ServicePool pool, ServerId id) {
+    for (RealServer server : pool == null ? List.<RealServer>of() : pool.config().realServers()) {
+      if (server.port() == id.server().port() && server.address().equals(id.server().address())) {
+        return server;
+      }
+    }
+    return null;
   }
 }

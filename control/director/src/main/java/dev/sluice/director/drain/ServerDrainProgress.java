@@ -1,5 +1,7 @@
 package dev.sluice.director.drain;
 
+import dev.sluice.api.override.DrainState;
+import dev.sluice.api.override.ServerDrain;
 import dev.sluice.config.model.service.AdminState;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.director.port.ClockReading;
@@ -220,5 +222,27 @@ final class ServerDrainProgress {
         && next.connections() == 0)) {
       count = next;
     }
+  }
+
+  /** Returns whether this drained server is empty, and cannot get clients from any director. */
+  boolean isFinished(PeerServerUsageIndex peerReports) {
+    return count.empty()
+        && config != null
+        && !config.lastResort()
+        && peerReports.reportingPeers().stream()
+            .map(peer -> peer.row(id))
+            .allMatch(row ->
+                row != null
+                    && (row.admission() == Admission.OUT || row.admission() == Admission.ABSENT));
+  }
+
+  /** Returns the progress of a drain that began at this time. */
+  ServerDrain toStatus(String began) {
+    DrainState state =
+        admin() == AdminState.MAINTENANCE
+            ? DrainState.MAINTENANCE
+            : count.empty() && !servesAsLastResort ? DrainState.DRAINED : DrainState.DRAINING;
+    Boolean lastResort = (config != null && config.lastResort()) ? true : null;
+    return new ServerDrain(state, began, count.connections(), null, lastResort);
   }
 }

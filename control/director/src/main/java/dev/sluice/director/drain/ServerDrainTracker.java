@@ -2,7 +2,6 @@ package dev.sluice.director.drain;
 
 import dev.sluice.api.maintenance.ServerWait;
 import dev.sluice.api.maintenance.ServerWaitAnswer;
-import dev.sluice.api.override.DrainState;
 import dev.sluice.api.override.ServerDrain;
 import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.config.model.forwarding.Protocol;
@@ -175,7 +174,9 @@ public final class ServerDrainTracker {
       seenAddressChanges = changes;
       updateWatchedServers(now);
       catalog.leaving().removeIf(s -> isUnused(new ServerId(s.service(), s.key())));
-      watchSetChanged |= compactQueue.removeFinished(compactBatch, this::isFinished);
+      watchSetChanged |=
+          compactQueue.removeFinished(
+              compactBatch, id -> Objects.requireNonNull(watched.get(id)).isFinished(peerReports));
     }
     if (now.nanos() >= nextPollNanos) {
       requestCounters(now);
@@ -194,19 +195,6 @@ public final class ServerDrainTracker {
             .map(peer -> peer.row(id))
             .noneMatch(
                 row -> row != null && row.servesClients() && row.admission() == Admission.READY);
-  }
-
-  /** Returns whether a drained server is empty, and cannot get clients from any director. */
-  private boolean isFinished(ServerId id) {
-    ServerDrainProgress server = Objects.requireNonNull(watched.get(id));
-    return server.count.empty()
-        && server.config != null
-        && !server.config.lastResort()
-        && peerReports.reportingPeers().stream()
-            .map(peer -> peer.row(id))
-            .allMatch(row ->
-                row != null
-                    && (row.admission() == Admission.OUT || row.admission() == Admission.ABSENT));
   }
 
   @SuppressWarnings("ReferenceEquality") // a service without an override is the same object
@@ -467,34 +455,16 @@ public final class ServerDrainTracker {
     ServerDrainProgress server = watched.get(id);
     String began = drainedServers.contains(id) ? drainedSince(id) : null;
     if (began == null && compact.hasAddress(key.address())) {
-      RealServer config = configuredServer(id);
+      RealServer config = CompactDrainQueue.configuredServer(catalog.pool(pool), id);
       CompactDrain drain = config == null ? null : compact.find(pool, config);
       began = drain == null ? null : drain.override().since();
       if (server == null || !compactQueue.contains(id)) {
         server = compactQueue.unwatched(id, config);
       }
     }
-    if (server == null || server.admin() == null || began == null) {
-      return null;
-    }
-    DrainState state =
-        server.admin() == AdminState.MAINTENANCE
-            ? DrainState.MAINTENANCE
-            : server.count.empty() && !server.servesAsLastResort
-                ? DrainState.DRAINED
-                : DrainState.DRAINING;
-    Boolean lastResort = (server.config != null && server.config.lastResort()) ? true : null;
-    return new ServerDrain(state, began, server.count.connections(), null, lastResort);
-  }
-
-  private @Nullable RealServer configuredServer(ServerId id) {
-    ServicePool pool = catalog.pool(id.service());
-    for (RealServer server : pool == null ? List.<RealServer>of() : pool.config().realServers()) {
-      if (server.port() == id.server().port() && server.address().equals(id.server().address())) {
-        return server;
-      }
-    }
-    return null;
+    return server == null || server.admin() == null || began == null
+        ? null
+        : server.toStatus(began);
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.sluice.director.override;
 
+import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceOverride;
 import dev.sluice.config.model.service.RealServer;
 import dev.sluice.config.model.service.VirtualServer;
@@ -59,6 +60,18 @@ public record CompactDrain(ServiceOverride override, InetAddress address, Set<St
             .withLastResort(lastResort)
             .named(isName ? selector : null)
             .withExceptions(lines.subList(1, lines.size())));
+  }
+
+  /** Returns a drain for each address of the servers that a change has selected. */
+  static List<CompactDrain> of(
+      ServiceChange change, List<ServerInService> selected, ServiceOverride state) {
+    String value = Objects.requireNonNull(OverrideValueCodec.encode(state, Aspect.ADMIN));
+    return selected.stream()
+        .map(member -> member.server().address())
+        .distinct()
+        .map(address -> item(CompactDrains.selector(change), address))
+        .map(item -> of(item, value, state.lastResort() != null, Instant.parse(state.since())))
+        .toList();
   }
 
   /** Returns the key of the drain of the servers that a name or address selects at an address. */

@@ -170,13 +170,16 @@ public final class OverrideEditor {
         takeOut(
             change,
             o ->
-                edited(o, o.weight(), "drain", deadline, deadline == null ? null : then)
+                OverrideFactory.edited(
+                        now, o, o.weight(), "drain", deadline, deadline == null ? null : then)
                     .withLastResort(change.lastResort() != null));
       }
       case MAINTENANCE ->
           takeOut(
               change,
-              o -> edited(o, o.weight(), "maintenance", /* deadline= */ null, /* then= */ null));
+              o ->
+                  OverrideFactory.edited(
+                      now, o, o.weight(), "maintenance", /* deadline= */ null, /* then= */ null));
       case UNDRAIN -> {
         editAdminState(change, this::undrained);
         if (change.real() == null) {
@@ -202,38 +205,13 @@ public final class OverrideEditor {
   }
 
   private ServiceOverride withWeight(ServiceOverride o, @Nullable Integer weight) {
-    return edited(o, weight, o.admin(), o.deadline(), o.then()).withWeight(weight, null);
+    return OverrideFactory.edited(now, o, weight, o.admin(), o.deadline(), o.then())
+        .withWeight(weight, null);
   }
 
   private ServiceOverride undrained(ServiceOverride o) {
-    return edited(o, o.weight(), /* admin= */ null, /* deadline= */ null, /* then= */ null);
-  }
-
-  /**
-   * Returns a copy of an override with another weight and drain state, dated now. A null argument
-   * means that the property is not overridden.
-   */
-  private ServiceOverride edited(
-      ServiceOverride o,
-      @Nullable Integer weight,
-      @Nullable String admin,
-      @Nullable String deadline,
-      @Nullable Then then) {
-    return new ServiceOverride(
-        o.service(),
-        o.real(),
-        weight,
-        admin,
-        now.toString(),
-        deadline,
-        then,
-        o.added(),
-        o.removed(),
-        o.block(),
-        /* name= */ null,
-        o.lastResort(),
-        o.fileWeight(),
-        /* except= */ null);
+    return OverrideFactory.edited(
+        now, o, o.weight(), /* admin= */ null, /* deadline= */ null, /* then= */ null);
   }
 
   /**
@@ -260,15 +238,7 @@ public final class OverrideEditor {
       return;
     }
     ServiceOverride state = edit.apply(OverrideFactory.empty("", null, now));
-    String value = Objects.requireNonNull(OverrideValueCodec.encode(state, Aspect.ADMIN));
-    List<CompactDrain> drains =
-        selected.stream()
-            .map(member -> member.server().address())
-            .distinct()
-            .map(address -> CompactDrain.item(CompactDrains.selector(change), address))
-            .map(item -> CompactDrain.of(item, value, state.lastResort() != null, now))
-            .toList();
-    compact = compact.without(change, this::running).with(drains);
+    compact = compact.without(change, this::running).with(CompactDrain.of(change, selected, state));
     // A server's own drain takes precedence, so it must get the new state too.
     selected.stream().filter(this::hasOwnDrain).forEach(member -> edit(member, edit));
   }

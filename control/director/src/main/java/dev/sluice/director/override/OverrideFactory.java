@@ -1,5 +1,6 @@
 package dev.sluice.director.override;
 
+import dev.sluice.api.override.ServiceChange.Then;
 import dev.sluice.api.override.ServiceOverride;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -7,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Creates the runtime overrides with which {@link OverrideEditor} starts an entry or replaces it
  * completely. An override records what commands have changed about one service or real server,
- * compared with the configuration file. None of those created here has a weight, a drain or
- * maintenance state, or a deadline.
+ * compared with the configuration file. None of the new ones has a weight, a drain or maintenance
+ * state, or a deadline.
  */
 final class OverrideFactory {
   private OverrideFactory() {}
@@ -64,5 +65,33 @@ final class OverrideFactory {
         presence == Presence.ADDED,
         presence == Presence.REMOVED,
         block);
+  }
+
+  /**
+   * Returns a copy of an override with another weight and drain state, dated {@code now}. A null
+   * argument means that the property is not overridden.
+   */
+  static ServiceOverride edited(
+      Instant now,
+      ServiceOverride o,
+      @Nullable Integer weight,
+      @Nullable String admin,
+      @Nullable String deadline,
+      @Nullable Then then) {
+    return new ServiceOverride(
+        o.service(),
+        o.real(),
+        weight,
+        admin,
+        now.toString(),
+        deadline,
+        then,
+        o.added(),
+        o.removed(),
+        o.block(),
+        /* name= */ null,
+        o.lastResort(),
+        o.fileWeight(),
+        /* except= */ null);
   }
 }

@@ -29,7 +29,14 @@ final class PortAndRangeParser {
     if (word == null) {
       return 0;
     }
-    Long number = ValueTypes.leadingNumber(word.text());
+    String text = word.text();
+    // A plain number needs no pattern, which would be slow for a hundred thousand servers.
+    boolean plain =
+        ValueTypes.isNumber(text)
+            && text.length() <= 5
+            && text.charAt(0) > ' '
+            && text.charAt(0) <= '9';
+    Long number = plain ? Long.valueOf(text) : ValueTypes.leadingNumber(text);
     Integer port = number == null || number < 0 || number > 65535 ? null : number.intValue();
     if (port == null || !ValueTypes.isNumber(word.text())) {
       args.diagnostics()
