@@ -118,9 +118,31 @@ class ApplyAllTest {
     for (LabDirector director : pair.both()) {
       assertThat(director.runCommand("diff").status()).as("the files are active").isZero();
     }
+    anEarlierConfigurationReturns(pair, edits, ssh);
     aNewBypassOfTheFirewallIsRefused(lb1, lb2, edits, ssh);
     probe.awaitResponses(5, Lab.AWAIT_TIMEOUT);
     assertThat(probe.summary(Long.MIN_VALUE).failures()).isEmpty();
+  }
+
+  /** The second configuration has the include "first", and the active one has "second". */
+  private static void anEarlierConfigurationReturns(DirectorPair pair, Path edits, String ssh) {
+    assertThat(run(pair.a, "history").orThrow())
+        .containsPattern("(?m)^5 \\* .* root +rollback: removed 'weight 2'");
+    assertThat(run(pair.a, "rollback", "2", "--dry-run").orThrow())
+        .contains("192.0.2.22:80 removed", "afterwards, configuration 2 of");
+    assertThat(run(pair.a, "rollback", "4").orThrow())
+        .contains("weight 2 instead of 1", "is active again");
+    ExternalCommand.Result undoing = edit(pair.a, edits, "s/weight 2//", "servers/second", ssh);
+    assertThat(undoing.err()).contains("lb1: ", "was edited by hand or rolled back");
+
+    assertThat(run(pair.a, "rollback", "4", "--all", ssh).orThrow())
+        .contains("is active on lb1, lb2");
+    assertThat(run(pair.a, "rollback", "2", "--all", ssh).orThrow())
+        .contains("configuration 2 of lb1 is active on lb1, lb2");
+    for (LabDirector director : pair.both()) {
+      assertThat(beside(director, "servers/first")).content().has(phrases("192.0.2.21"));
+      assertThat(beside(director, "servers/second")).doesNotExist();
+    }
   }
 
   /** Only the backup's firewall restricts port 5432. */

@@ -45,8 +45,9 @@ final class GuestTest {
           System.out.println(reason.getMessage());
           status = SKIPPED;
         } else {
-          e.printStackTrace(System.out);
+          // The failure comes last, because CI keeps only the end of the output.
           System.out.println("==== logs\n" + lab.logs(LOG_LINES));
+          e.getCause().printStackTrace(System.out);
           status = 1;
         }
       }

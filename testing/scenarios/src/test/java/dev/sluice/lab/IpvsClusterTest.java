@@ -65,19 +65,19 @@ class IpvsClusterTest {
   @Test
   void theReadmesPairSurvivesADrainAStopAPowerCutAndTheFailbacks(Lab lab) throws IOException {
     DirectorPair pair = pairWithServers(lab, Requirements.launcher());
-    pair.configure(_ -> slowReadmeFile(pair));
+    // A stalled guest drops its sync link. A move then fails unless its copy may wait for a new
+    // one.
+    String file = slowReadmeFile(pair) + "connection_sync {\n sync_wait 90\n}\n";
+    pair.configure(_ -> file);
     pair.start();
-    Files.writeString(
-        pair.a.configurationFile(),
-        slowReadmeFile(pair).replace("lb_kind", "lb_algo twos\nlb_kind"));
+    Files.writeString(pair.a.configurationFile(), file.replace("lb_kind", "lb_algo twos\nlb_kind"));
     assertThat(pair.a.runCommand("reload").err()).contains("cannot load the module ip_vs_twos");
-    pair.configure(_ -> slowReadmeFile(pair));
+    pair.configure(_ -> file);
     acceptsNoEntryFromTheNetwork(pair);
     survivesEveryMove(pair);
 
     Files.writeString(
-        pair.a.configurationFile(),
-        slowReadmeFile(pair) + "global_defs {\n lvs_sync_daemon eth0 inst web\n}\n");
+        pair.a.configurationFile(), file + "global_defs {\n lvs_sync_daemon eth0 inst web\n}\n");
     pair.a.reload();
     pair.a.awaitOutput("status", "only one director has lvs_sync_daemon");
     assertThat(pair.a.runCommand("drain", "director").err()).contains("lvs_sync_daemon");
