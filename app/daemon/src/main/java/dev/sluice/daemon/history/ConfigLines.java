@@ -51,7 +51,7 @@ public final class ConfigLines {
    * block that all versions have equally often are left out, so the work depends on the difference.
    */
   static List<ConfigLines> of(List<List<String>> versions) {
-    Map<List<String>, List<String>> split = new IdentityHashMap<>();
+    var split = new IdentityHashMap<List<String>, List<String>>();
     List<List<String>> all =
         versions.stream().map(text -> split.computeIfAbsent(text, ConfigLines::sections)).toList();
     Map<String, int[]> counts = new HashMap<>();

@@ -57,6 +57,6 @@ public record RollbackHandler(
     if (response instanceof Failure failure) {
       throw CommandException.failed(failure.error());
     }
-    return responseType.cast(response);
+    return responseType.cast(Objects.requireNonNull(response));
   }
 }
