@@ -9,7 +9,9 @@ import dev.sluice.api.rollout.Step;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -98,6 +100,9 @@ public final class RolloutCoordinator {
       copiesStay = checked.copiesStay();
       all.forEach(director -> differences.add(RolloutChangeFormatter.of(director, goal)));
       RolloutChangeFormatter.print(differences, all, options.dryRun(), changeOutput);
+      if (goal instanceof RolloutGoal.Rollback) {
+        namePreviousConfiguration();
+      }
       var rules = new RolloutSafetyRules(all, members, sites);
       check(rules);
       keyAdvice =
@@ -125,6 +130,24 @@ public final class RolloutCoordinator {
     } catch (CommandException e) {
       blockers.refuseIfAny(List.of(reason(e)));
       return outcome(RolloutResult.REFUSED, blockers.refusals());
+    }
+  }
+
+  /** Says which entry of its history each director returns to. */
+  private void namePreviousConfiguration() {
+    Map<Member, Step.State> states = new LinkedHashMap<>();
+    all.forEach(director -> states.put(director.member(), director.state()));
+    for (RolloutParticipant director : all) {
+      var files =
+          goal.filesOf(director.member(), states)
+              .map(set -> set.checksums().entrySet())
+              .orElse(Set.of());
+      directors.readHistory(director.member()).stream()
+          .filter(revision -> files.containsAll(revision.files().checksums().entrySet()))
+          .findFirst()
+          .ifPresent(revision ->
+              changeOutput.accept(
+                  director.name() + ": " + goal.name() + " is its " + revision.describe()));
     }
   }
 

@@ -60,6 +60,7 @@ class StoredConfigurationTest extends RolloutRig {
     rollBackAlone(1, GOOD);
     assertThat(rollback().result()).isEqualTo(RolloutResult.DONE);
     assertAllHave(GOOD);
+    assertThat(printed).contains("lb2: the previous configuration is its configuration 2");
   }
 
   @Test

@@ -3,8 +3,8 @@ package dev.sluice.daemon.history;
 import dev.sluice.api.ApiJson;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.rollout.StoredRevision.Note;
-import dev.sluice.daemon.process.RuntimeDirCheck;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.process.DaemonUser;
 import dev.sluice.linux.state.AtomicFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,7 +28,7 @@ public final class ChangeNote {
 
   /** Leaves a note for as long as a reload takes. */
   public static <T> T during(RuntimeDir runtime, Note note, Supplier<T> reload) {
-    try (var _ = RuntimeDirCheck.actAsDaemon(runtime)) {
+    try (var _ = DaemonUser.owning(runtime.directory())) {
       AtomicFile.write(file(runtime), ApiJson.toJson(note), "rw-------");
     } catch (IOException _) {
       return reload.get();

@@ -4,8 +4,8 @@ import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.command.CommandException;
 import dev.sluice.api.config.Candidate;
 import dev.sluice.api.rollout.FileText;
-import dev.sluice.daemon.process.RuntimeDirCheck;
 import dev.sluice.linux.FileError;
+import dev.sluice.linux.process.DaemonUser;
 import dev.sluice.linux.state.AtomicFile;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -28,7 +28,7 @@ public record StagedFiles(RuntimeDir runtime, Candidate candidate) implements Au
 
   /** Stages the main file. Unless includes are staged too, the daemon reads the installed ones. */
   public void writeMain(byte[] text) {
-    try (var _ = RuntimeDirCheck.actAsDaemon(runtime)) {
+    try (var _ = DaemonUser.owning(runtime.directory())) {
       AtomicFile.write(candidate.file(runtime), text, "rw-------");
     } catch (IOException e) {
       throw failure(e);
@@ -38,7 +38,7 @@ public record StagedFiles(RuntimeDir runtime, Candidate candidate) implements Au
   /** Stages files in a tree that mirrors their installed places relative to {@code main}. */
   public void write(Path main, List<FileText> files) {
     var tree = new ConfigTree(candidate.includes(runtime), main);
-    try (var _ = RuntimeDirCheck.actAsDaemon(runtime)) {
+    try (var _ = DaemonUser.owning(runtime.directory())) {
       // Even an empty tree tells the daemon to read none of the installed files.
       AtomicFile.createFolderOf(tree.copyOf(FileText.MAIN));
       for (FileText file : files) {
@@ -63,7 +63,7 @@ public record StagedFiles(RuntimeDir runtime, Candidate candidate) implements Au
 
   @Override
   public void close() {
-    try (var _ = RuntimeDirCheck.actAsDaemon(runtime)) {
+    try (var _ = DaemonUser.owning(runtime.directory())) {
       boolean _ = Files.deleteIfExists(candidate.file(runtime));
       new ConfigTree(candidate.includes(runtime), candidate.file(runtime)).delete();
     } catch (IOException _) {
