@@ -157,6 +157,10 @@ public final class ServerDrainTracker {
     boolean shouldPoll = now.nanos() >= nextPollNanos;
     if (shouldPoll) {
       watchSetChanged |= leaseDeadlines.values().removeIf(end -> end <= now.nanos());
+      // One batch for each poll, or forty of them would keep the core thread busy without a break.
+      watchSetChanged |=
+          compactQueue.removeFinished(
+              compactBatch, id -> Objects.requireNonNull(watched.get(id)).isFinished(peerReports));
     }
     if (watchSetChanged) {
       watchSetChanged = false;
@@ -174,9 +178,6 @@ public final class ServerDrainTracker {
       seenAddressChanges = changes;
       updateWatchedServers(now);
       catalog.leaving().removeIf(s -> isUnused(new ServerId(s.service(), s.key())));
-      watchSetChanged |=
-          compactQueue.removeFinished(
-              compactBatch, id -> Objects.requireNonNull(watched.get(id)).isFinished(peerReports));
     }
     if (now.nanos() >= nextPollNanos) {
       requestCounters(now);
@@ -437,7 +438,7 @@ public final class ServerDrainTracker {
     if (watched.isEmpty()) {
       return ClockReading.NEVER;
     }
-    return counters != null || watchSetChanged ? 0 : nextPollNanos;
+    return counters != null ? 0 : nextPollNanos;
   }
 
   /** Returns the report on the watched servers that the peers receive. */
