@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * ServerSourcePoller} asks before it accepts a longer list. Thread-safe.
  */
 public final class ServerListBudget {
-  /** No data plane holds more servers. */
+  /** The size to which the data plane grows for servers that are not in the file. */
   private static final int MAX_SERVERS = 131_071;
 
   /** What the operator can do about a list that does not fit. */
