@@ -67,8 +67,14 @@ class OversizedConfigTest {
               () -> "static_ipaddress {\n~SEQ(i, 1, 900000) 2001:db8::1 dev lo\n}\n",
               () -> repeat(300_000, i -> "$V" + i + "=1\n"),
               () ->
-                  "virtual_server_group g {\n~SEQ(p, 1000, 16999) 192.0.2.10 $p\n}\n"
-                      + "virtual_server group g {\n~SEQ(i, 1, 100) real_server 10.0.0.$i { }\n}\n",
+                  """
+                  virtual_server_group g {
+                  ~SEQ(p, 1000, 16999) 192.0.2.10 $p
+                  }
+                  virtual_server group g {
+                  ~SEQ(i, 1, 100) real_server 10.0.0.$i { }
+                  }
+                  """,
               () -> "no keyword\n".repeat(20_000) + "~SEQ(i, 1, 1000000000) x\n",
               () -> "\0\n".repeat(300_000),
               () ->
