@@ -4,7 +4,7 @@ import { orders, overview } from "./daemon.js";
 import { ask, doubt, Refused } from "./fetch.js";
 import { pause } from "./pure/rates.js";
 
-const ABSENT = 60_000;
+const ABSENT = 10_000;
 
 /** A costly answer, such as the difference of a huge file, takes at most this part of the daemon's time. */
 const SHARE = 0.1;

@@ -230,8 +230,7 @@ await cases(
   },
   async () => {
     edit();
-    const { overrides, edited_files: edited } = await api("status");
-    if (overrides.length) await act("lb1 reset server web1");
-    if (edited.length) await act("lb1 reload");
+    if ((await api("status")).overrides.length) await act("lb1 reset server web1");
+    if ((await api("diff")).changes.length) await act("lb1 reload");
   },
 );

@@ -92,9 +92,8 @@ await cases({
   },
 
   async "a view whose own request fails is marked"(page) {
-    await page.goto(WEB1);
-    await page.getByText("Downtime").waitFor();
     await page.route("**/why/**", (route) => route.abort());
+    await page.goto(WEB1);
     await banner(page, "may be out of date").waitFor();
     await page.unrouteAll();
     await page.getByText("up to date").waitFor();

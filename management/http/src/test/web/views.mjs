@@ -67,9 +67,9 @@ await cases({
   },
 
   async "the page of a removed server says so, and returns with the server"(page) {
-    await page.goto(`${HOME}#/server/192.0.2.23%3A82`);
+    await page.goto(`${HOME}#/server/192.0.2.24%3A81`);
     await page.getByText("Downtime").waitFor();
-    edit("real_server 192.0.2.23 82 { }");
+    edit("real_server 192.0.2.24 81 { }");
     await act("lb1 reload");
     try {
       await page.getByRole("link", { name: "All services" }).waitFor();

@@ -62,7 +62,7 @@ class DashboardPairTest {
         name payments_gateway_production_frankfurt
         lb_kind DR
         real_server 192.0.2.23 81 { }
-        real_server 192.0.2.23 82 { }
+        real_server 192.0.2.24 81 { }
       }
       """;
 
@@ -74,7 +74,8 @@ class DashboardPairTest {
     pair = new DirectorPair(lab, Requirements.sluice(), DirectorPair.Layout.MANUAL);
     HeldConnections.serve(pair.server("web1", "192.0.2.21"), 80, 1);
     HeldConnections.serve(pair.server("web2", "192.0.2.22"), 80, 1);
-    HeldConnections.serve(pair.server("web3", "192.0.2.23"), 81, 2);
+    HeldConnections.serve(pair.server("web3", "192.0.2.23"), 81, 1);
+    HeldConnections.serve(pair.server("web4", "192.0.2.24"), 81, 1);
     SyncKey.writeTo(pair.key);
     pair.configure(_ -> FILE.formatted(pair.key));
     pair.start();
