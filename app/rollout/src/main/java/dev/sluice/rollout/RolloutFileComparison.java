@@ -37,6 +37,7 @@ final class RolloutFileComparison {
   private final FileSet files;
   private final List<String> strays;
   private final List<StoredRevision> history;
+  private final boolean changedLocally;
   private final Map<String, String> offered;
   private final Map<String, String> running;
   private final Map<String, String> disk = new TreeMap<>();
@@ -68,8 +69,11 @@ final class RolloutFileComparison {
     knownVersions.addAll(offered.entrySet());
     history = host.history();
     // Whatever has left the last rollout's files on this director alone is a change of its own.
-    boolean changedLocally =
-        !history.isEmpty() && history.getFirst().isLocal() && host.warning().isEmpty();
+    // An unfinished rollout may leave a mixture of both sets, which the next start then loads.
+    changedLocally =
+        !history.isEmpty()
+            && history.getFirst().isLocal()
+            && (history.getFirst().isRollback() || host.warning().isEmpty());
     (changedLocally ? rolledOut().stream().toList() : recordedFileSets)
         .forEach(set -> knownVersions.addAll(set.checksums().entrySet()));
   }
@@ -174,15 +178,21 @@ final class RolloutFileComparison {
   }
 
   /**
-   * Returns the files that were edited by hand and reloaded, and whose edits the change would
-   * destroy. If the disk already holds the offered file, the operator has replaced the edit there,
-   * and the change loses nothing more.
+   * Returns the files that were edited or removed by hand and reloaded, and whose edits the change
+   * would destroy. If the disk already holds the offered file, the operator has replaced the edit
+   * there, and the change loses nothing more.
    */
   List<String> editedAndLoaded() {
-    return runningUnknownVersions().stream()
-        .filter(name -> !Objects.equals(disk.get(name), offered.get(name)))
-        .filter(name -> !keepsEdits(name, rolledOutText(name), runningText(name)))
-        .toList();
+    Stream<String> removed =
+        rolledOut().filter(_ -> changedLocally).stream()
+            .flatMap(set -> set.files().stream().map(FileText::name))
+            .filter(name ->
+                offered.containsKey(name) && !running.containsKey(name) && !disk.containsKey(name));
+    Stream<String> edited =
+        runningUnknownVersions().stream()
+            .filter(name -> !Objects.equals(disk.get(name), offered.get(name)))
+            .filter(name -> !keepsEdits(name, rolledOutText(name), runningText(name)));
+    return Stream.concat(edited, removed).toList();
   }
 
   /** Returns whether the offered file has every edit. An unknown version leaves that in doubt. */

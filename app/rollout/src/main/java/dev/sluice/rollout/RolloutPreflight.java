@@ -282,7 +282,17 @@ final class RolloutPreflight {
     } else {
       return director;
     }
-    Step.Restored restored = directors.request(director.member(), step, Step.Restored.class);
+    Step.Restored restored;
+    try {
+      restored = directors.request(director.member(), step, Step.Restored.class);
+    } catch (CommandException e) {
+      blockers.refuseUnlessForced(
+          List.of(e.getMessage() + "; its copied files cannot be rolled back"),
+          "fix that, add --force to leave these files as they are, or "
+              + skipAdvice(Map.of(director.name(), "")));
+      copiesStay = true;
+      return director;
+    }
     restored.notes().forEach(note -> notes.accept(director.name() + ": " + note));
     copiesStay |= restored.keepsCopies();
     return new RolloutParticipant(director.member(), director.state(), restored.offered());

@@ -124,7 +124,7 @@ public record RolloutSourceFile(
     var files =
         new FileSet(
             Stream.concat(revision.files().files().stream(), target.others().stream()).toList());
-    Cluster cluster;
+    ParsedFile parsed;
     try {
       var tree =
           new ConfigTree(Files.createTempDirectory("sluice-"), Path.of(running.configFile()));
@@ -132,11 +132,11 @@ public record RolloutSourceFile(
         for (FileText file : files.files()) {
           tree.write(file);
         }
-        cluster =
-            tree.open(revision.describe())
-                .read(ConfigEnvironment.ofDirector(""))
-                .configuration()
-                .cluster();
+        parsed =
+            ParsedFile.of(
+                tree.main(),
+                director ->
+                    tree.open(revision.describe()).read(ConfigEnvironment.ofDirector(director)));
       } finally {
         tree.delete();
       }
@@ -144,10 +144,22 @@ public record RolloutSourceFile(
       throw CommandException.failed(
           "cannot make a temporary copy of " + revision.describe() + ": " + FileError.reason(e));
     }
+    Cluster cluster = parsed.cluster;
     if (cluster == null || cluster.directors().isEmpty()) {
       throw CommandException.failed(
           revision.describe() + " has no cluster block, so it can be restored only without --all");
     }
+    // Only a rollout has shown this director the files that it does not include itself.
+    parsed.results.forEach((director, result) -> {
+      List<String> missing = new ArrayList<>(unmatchedIncludes(result));
+      Stream.ofNullable(parsed.results.get(local))
+          .forEach(own -> missing.removeAll(unmatchedIncludes(own)));
+      if (!missing.isEmpty() && !force) {
+        throw CommandException.failed(
+            "%s lacks %s, which %s includes; roll back each director by itself, or add --force if there was no such file"
+                .formatted(revision.describe(), missing.getFirst(), director));
+      }
+    });
     List<Member> members = RolloutPreview.members(cluster);
     var origin = new RolloutFileOrigin(local, null, Long.MAX_VALUE, null, null, target);
     String name = Candidate.nameOfRevision(revision.number()) + " of " + local;
@@ -155,6 +167,13 @@ public record RolloutSourceFile(
         new RolloutGoal.Apply(name, files, Map.of(), null, origin),
         members,
         DirectorSiteMap.of(members, RolloutPreview.sites(cluster)));
+  }
+
+  private static List<String> unmatchedIncludes(LoadResult result) {
+    return result.diagnostics().stream()
+        .filter(d -> d.code().equals("include-no-match"))
+        .map(d -> String.valueOf(d.subject()))
+        .toList();
   }
 
   private static RolloutSourceFile standalone(EditFolder edit) {

@@ -3,7 +3,6 @@ package dev.sluice.rollout;
 import dev.sluice.api.RuntimeDir;
 import dev.sluice.api.command.CommandException;
 import dev.sluice.api.command.CommandWording;
-import dev.sluice.api.config.Candidate;
 import dev.sluice.api.rollout.CopyBase;
 import dev.sluice.api.rollout.FileSet;
 import dev.sluice.api.rollout.FileText;
@@ -173,20 +172,13 @@ public record UndoneChangeCheck(
   private boolean wasRolledBack(CopyBase known) {
     return known.applied()
         && history.size() > 2
-        && mayBeRollback(history.getFirst().source())
+        && (history.getFirst().isRollback() || history.getFirst().source().isEmpty())
         && history.get(0).files().checksums().equals(history.get(2).files().checksums())
         && known
             .files()
             .checksums()
             .entrySet()
             .containsAll(history.get(1).files().checksums().entrySet());
-  }
-
-  /**
-   * A rollback has no source file, or one that sluice has kept. The record of a rollout names none.
-   */
-  private static boolean mayBeRollback(String source) {
-    return source.isEmpty() || Candidate.isRollback(source);
   }
 
   private List<String> whollyUndone() {

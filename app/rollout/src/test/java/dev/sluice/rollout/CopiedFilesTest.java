@@ -56,7 +56,8 @@ class CopiedFilesTest extends RolloutRig {
             var references =
                 names.stream()
                     .map(n ->
-                        new Inspection.Reference(n, false, machine.referenced.containsKey(n), true))
+                        new Inspection.Reference(
+                            n, false, machine.referenced.containsKey(n), true, false))
                     .toList();
             return new Inspection(
                 List.of(), List.of(), List.of(), List.of(), references, vrrpKeys, 0);

@@ -3,6 +3,7 @@ package dev.sluice.rollout;
 import dev.sluice.api.Failure;
 import dev.sluice.api.command.CommandException;
 import dev.sluice.api.command.CommandWording;
+import dev.sluice.api.config.Candidate;
 import dev.sluice.api.loss.ServiceImpact;
 import dev.sluice.api.problem.Problem;
 import dev.sluice.api.problem.ProblemCode;
@@ -107,7 +108,7 @@ final class FakeMachine implements RolloutAgentHost {
   private Map<String, String> beforeTrial;
   Map<String, SuppliedFile> referencedAtEndOfTrial = Map.of();
 
-  private String trialName = "other.conf";
+  String trialName = "other.conf";
   private LastRollout last;
   private Revision revision = Revision.NONE;
   private String warning = "";
@@ -122,9 +123,15 @@ final class FakeMachine implements RolloutAgentHost {
   private void load(StoredRevision.Note note) {
     var details =
         new StoredRevision.Details(
-            note.author(), note.rolledOut() == null, List.of(), note.copies(), List.of(), false);
+            note.author(),
+            note.rolledOut() == null,
+            List.of(),
+            note.copies(),
+            List.of(),
+            false,
+            false);
     active = files();
-    String source = trialName.equals(new RolloutGoal.Rollback().name()) ? trialName : "other.conf";
+    String source = Candidate.isRollback(trialName) ? trialName : "other.conf";
     history.addFirst(
         new StoredRevision(history.size() + 1, history.size(), 0, source, set(active), details));
     long text = active.toString().hashCode();

@@ -41,7 +41,7 @@ class ReferencedFileDistributionTest extends RolloutRig {
       if (i < texts.length) {
         machines.get(i).referenced.put(NAME, file(texts[i]));
       }
-      var reference = new Inspection.Reference(NAME, automatic, i < texts.length, false);
+      var reference = new Inspection.Reference(NAME, automatic, i < texts.length, false, false);
       machines.get(i).inspection =
           new Inspection(
               List.of(), List.of(), List.of(), List.of(), List.of(reference), List.of(), 0);

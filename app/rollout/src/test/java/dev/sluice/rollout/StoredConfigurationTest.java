@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.sluice.api.rollout.RolloutAnswer;
 import dev.sluice.api.rollout.RolloutResult;
 import dev.sluice.api.rollout.StoredRevision;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -52,6 +54,26 @@ class StoredConfigurationTest extends RolloutRig {
     rollback();
     rollBackAlone(2, BAD);
     assertRefused(Map.of("", "delay\nweb1\nweb2"), "lb2");
+  }
+
+  @Test
+  void alsoIfThatHasRemovedAnIncludedFile() {
+    Map<String, String> added = new HashMap<>(A);
+    added.put("web3", "bad");
+    apply(added);
+    rollBackAlone(1, A);
+    added.put("web", "edited");
+    assertRefused(added, "lb1: /etc/web3");
+  }
+
+  @Test
+  void alsoWhileADirectorIsSkipped() {
+    machines.forEach(machine -> rollBackAlone(machines.indexOf(machine) + 1, GOOD));
+    skipped = List.of("lb3");
+    apply(BAD);
+    lb(1).trialName = "configuration 2";
+    rollBackAlone(1, GOOD);
+    assertRefused(Map.of("", "delay\nweb1\nweb2\nweb3"), "lb1: /etc/sluice.conf");
   }
 
   @Test

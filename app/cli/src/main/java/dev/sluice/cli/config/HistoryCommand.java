@@ -3,7 +3,6 @@ package dev.sluice.cli.config;
 import dev.sluice.api.ApiJson;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.command.CommandException;
-import dev.sluice.api.config.Candidate;
 import dev.sluice.api.config.HistoryAnswer;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.rollout.RunningFiles;
@@ -129,6 +128,6 @@ public final class HistoryCommand implements Subcommand {
             : parent == null
                 ? "no earlier configuration is stored"
                 : "no setting of this director has changed";
-    return (Candidate.isRollback(revision.source()) ? "rollback: " : "") + changes;
+    return (revision.isRollback() ? "rollback: " : "") + changes;
   }
 }

@@ -116,13 +116,18 @@ public final class ReloadCommand implements Subcommand {
     context.terminal().out().println(successMessage(answer, output == OutputFormat.WIDE));
     if (answer.active() != null) {
       context.terminal().out().println(answer.active());
-    }
-    if (!answer.changes().isEmpty() && hasOtherDirectors(context)) {
-      String advice =
-          context.terminal().wording().command("sluice apply " + answer.configFile() + " --all");
-      context.terminal().err().println("only this director was changed; for the others: " + advice);
+    } else if (!answer.changes().isEmpty()) {
+      adviseForOthers("sluice apply " + answer.configFile() + " --all", context);
     }
     return ExitCode.OK;
+  }
+
+  /** Prints the command that gives the other directors this director's change, if there are any. */
+  static void adviseForOthers(String command, Context context) {
+    if (hasOtherDirectors(context)) {
+      String advice = context.terminal().wording().command(command);
+      context.terminal().err().println("only this director was changed; for the others: " + advice);
+    }
   }
 
   private static boolean hasOtherDirectors(Context context) {
@@ -174,11 +179,8 @@ public final class ReloadCommand implements Subcommand {
     return lines(answer.newErrors().stream().map(NEW_ERROR::concat).toList(), Integer.MAX_VALUE);
   }
 
-  /** A refusal names its first cause, so a single error needs no list. */
   private static void printNewErrors(ReloadAnswer answer, Context context) {
-    if (answer.newErrors().size() > 1) {
-      answer.newErrors().forEach(error -> context.terminal().err().println(NEW_ERROR + error));
-    }
+    answer.newErrors().forEach(error -> context.terminal().err().println(NEW_ERROR + error));
   }
 
   private static String lines(List<String> all, int maxLines) {

@@ -73,11 +73,19 @@ public final class RollbackCommand implements Subcommand {
     }
     boolean dryRun = line.hasMatchedOption("--dry-run");
     var files = new LocalDirectorFiles(context.runtime(), DaemonClient.to(context.runtime()));
-    ReloadAnswer answer =
-        new LocalRollback(files, context.terminal().user(), line.hasMatchedOption("--force"))
-            .run(id, _ -> !dryRun);
-    return dryRun
-        ? ReloadCommand.printPreview(answer, output, context)
-        : ReloadCommand.printResult(answer, output, context);
+    var rollback =
+        new LocalRollback(files, context.terminal().user(), line.hasMatchedOption("--force"));
+    ReloadAnswer answer = rollback.run(id, _ -> !dryRun);
+    if (dryRun) {
+      return ReloadCommand.printPreview(answer, output, context);
+    }
+    int status = ReloadCommand.printResult(answer, output, context);
+    if (output != OutputFormat.JSON) {
+      rollback
+          .restored()
+          .ifPresent(number ->
+              ReloadCommand.adviseForOthers("sluice rollback " + number + " --all", context));
+    }
+    return status;
   }
 }

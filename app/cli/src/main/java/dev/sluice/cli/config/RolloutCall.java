@@ -19,6 +19,7 @@ import dev.sluice.cli.command.ProcessCommandLine;
 import dev.sluice.cli.command.Subcommand;
 import dev.sluice.cli.command.Terminal;
 import dev.sluice.config.ConfigEnvironment;
+import dev.sluice.daemon.process.RuntimeDirCheck;
 import dev.sluice.linux.UnixAccounts;
 import dev.sluice.rollout.AgentProcessSession;
 import dev.sluice.rollout.CatchUpPlan;
@@ -250,7 +251,9 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
                   CommandException.failed(
                       running.configFile() + " has no cluster block; leave --all out"));
       var target = session.request(new Step.ReadRevision(id), StoredRevision.Target.class);
-      source = RolloutSourceFile.stored(target, running, self.name(), options().force());
+      try (var _ = RuntimeDirCheck.actAsDaemon(context.runtime())) {
+        source = RolloutSourceFile.stored(target, running, self.name(), options().force());
+      }
     }
     return exitStatus(run(source.goal(), source.members(), source.sites(), options(), null));
   }

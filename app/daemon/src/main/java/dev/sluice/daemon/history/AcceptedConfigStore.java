@@ -115,6 +115,15 @@ public record AcceptedConfigStore(RuntimeDir runtime) {
         .toList();
   }
 
+  /** Returns the {@link #others} that the next local change keeps: none that nobody has read. */
+  public List<FileText> currentOthers() {
+    return newest()
+        .filter(revision -> !isConfined(revisionFile(revision.number())))
+        .filter(revision -> revision.details() != null || !isConfined(rolloutFile()))
+        .map(this::others)
+        .orElse(List.of());
+  }
+
   /** When the confined mode ends, the files that nobody has read keep the daemon's user. */
   private boolean isConfined(Path file) {
     return DaemonUser.controls(file) && !DaemonUser.controls(runtime.state());
@@ -147,22 +156,22 @@ public record AcceptedConfigStore(RuntimeDir runtime) {
   /**
    * Adds a revision unless it would repeat the newest one, and forgets a refusal. Call this before
    * the {@link #mainFiles} get the new text.
-   *
-   * @param keepAll whether no revision may be deleted, because an old one has an active access list
    */
-  public void add(FileSet files, String source, Details details, Instant now, boolean keepAll)
-      throws IOException {
+  public void add(FileSet files, String source, Details details, Instant now) throws IOException {
     boolean _ = AtomicFile.deleteSynced(refusalFile());
     StoredRevision parent = newest().orElse(null);
     boolean upgraded = parent == null || parent.details() == null;
     long written = parent == null ? 0 : revisionFile(parent.number()).toFile().lastModified();
-    for (StoredRevision older : EarlierReleases.revisions(this, parent, written, files)) {
+    List<StoredRevision> imported = EarlierReleases.revisions(this, parent, written, files);
+    for (StoredRevision older : imported) {
       parent = append(parent, older.millis(), older.source(), older.files(), older.details());
     }
-    if (upgraded && isConfined(runtime.previousFile())) {
-      // At the end of the confined mode, 0.4.0 has marked only this file.
+    // At the end of the confined mode, 0.4.0 has marked only these files.
+    Optional<Path> marked =
+        Stream.of(runtime.previousFile(), rolloutFile()).filter(this::isConfined).findFirst();
+    if (marked.isPresent() && (upgraded || !imported.isEmpty())) {
       for (long number : numbers()) {
-        Path _ = Files.setOwner(revisionFile(number), Files.getOwner(runtime.previousFile()));
+        Path _ = Files.setOwner(revisionFile(number), Files.getOwner(marked.get()));
       }
     }
     if (parent != null
@@ -177,7 +186,8 @@ public record AcceptedConfigStore(RuntimeDir runtime) {
       return;
     }
     var _ = append(parent, now.toEpochMilli(), source, files, details);
-    if (!keepAll) {
+    // An old revision may have an access list that is still active.
+    if (!details.keepsLists()) {
       for (long old : numbers().stream().skip(countWithin(MAX_BYTES)).toList()) {
         Files.delete(revisionFile(old));
       }

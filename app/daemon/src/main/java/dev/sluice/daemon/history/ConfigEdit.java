@@ -129,9 +129,11 @@ public record ConfigEdit(Kind kind, String file, Line line) {
                 Stream.of(file).filter(name -> !name.equals(FileText.MAIN)))
             .collect(Collectors.joining(" in "));
     boolean comment = line.text().startsWith("#") || line.text().startsWith("!");
+    // The value of a variable may be a password.
+    String text = ConfigText.withoutSecrets(line.text()).replaceFirst("(\\$\\w+ ?=).*", "$1...");
     // A comment may be a disabled line with a password, which the masking does not recognize.
     return kind.verb
-        + (comment ? " a comment" : " '" + ConfigText.withoutSecrets(line.text()) + "'")
+        + (comment ? " a comment" : " '" + text + "'")
         + (place.isEmpty() ? "" : " " + kind.preposition + " " + place);
   }
 }

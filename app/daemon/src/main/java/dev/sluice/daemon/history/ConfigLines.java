@@ -1,6 +1,7 @@
 package dev.sluice.daemon.history;
 
 import dev.sluice.api.rollout.FileText;
+import dev.sluice.config.ConfigText;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -102,7 +103,11 @@ public final class ConfigLines {
     List<String> words = new ArrayList<>();
     for (Matcher tokens = TOKEN.matcher(line); tokens.find(); ) {
       String token = tokens.group();
-      if (token.equals("{")) {
+      if (tokens.start() > 0
+          && !Character.isWhitespace(line.charAt(tokens.start() - 1))
+          && holdsSecret(words)) {
+        words.add(words.removeLast() + token);
+      } else if (token.equals("{")) {
         endStatement(words);
         if (++depth <= MAX_DEPTH) {
           blocks = Stream.concat(blocks.stream(), Stream.of(lastStatement)).toList();
@@ -119,6 +124,12 @@ public final class ConfigLines {
       }
     }
     endStatement(words);
+  }
+
+  /** A brace may be a part of a password, whose rest must not become a statement of its own. */
+  private static boolean holdsSecret(List<String> words) {
+    String statement = String.join(" ", words);
+    return statement.startsWith("$") || !ConfigText.withoutSecrets(statement).equals(statement);
   }
 
   private void endStatement(List<String> words) {

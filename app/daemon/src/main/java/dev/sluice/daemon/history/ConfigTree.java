@@ -15,6 +15,11 @@ import java.util.stream.Stream;
  * @param main the absolute path at which the main file is installed
  */
 public record ConfigTree(Path root, Path main) {
+  public ConfigTree {
+    // No name can then lead out of the root.
+    main = main.toAbsolutePath().normalize();
+  }
+
   /** Returns the path at which the file with this {@link FileText#name} is installed. */
   public Path installed(String name) {
     return (name.equals(FileText.MAIN) ? main : main.resolveSibling(name)).normalize();

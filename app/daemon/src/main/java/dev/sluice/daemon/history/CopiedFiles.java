@@ -266,15 +266,14 @@ public final class CopiedFiles {
     if (file == null) {
       return null;
     }
-    String name = file.text().name();
     String text = new String(file.text().bytes(), StandardCharsets.ISO_8859_1);
-    boolean harmless = !file.text().secret() || text.startsWith("#!") || isPem(file);
-    return harmless
-            && text.length() <= MAX_STORED_BYTES
-            && !file.holdsPrivateKey()
-            && change.inspection().vrrpKeys().stream().noneMatch(key -> key.endsWith("/" + name))
-        ? file
-        : null;
+    // The purpose of a file that the configuration does not name shows only in its contents.
+    boolean harmless =
+        change
+            .reference(file.text().name())
+            .map(named -> !named.secret())
+            .orElse(text.startsWith("#!") || isPem(file));
+    return harmless && text.length() <= MAX_STORED_BYTES && !file.holdsPrivateKey() ? file : null;
   }
 
   /** Keeps the written files. A replaced version stays only if a rollback could need it. */

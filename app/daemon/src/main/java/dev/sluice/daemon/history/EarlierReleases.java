@@ -56,7 +56,8 @@ final class EarlierReleases {
                 .findFirst()
                 .orElse(null);
         found.remove(complete);
-        var mainOnly = new StoredRevision.Details("", true, List.of(), List.of(), null, true);
+        var mainOnly =
+            new StoredRevision.Details("", true, List.of(), List.of(), null, true, false);
         found.add(complete != null ? complete : of(text.toFile().lastModified(), files, mainOnly));
       }
     }

@@ -35,6 +35,7 @@ public final class LocalChange {
   /** The present versions of the files that get another text. */
   private final Map<FileText, Optional<FileText>> replaced = new LinkedHashMap<>();
 
+  private final Map<String, Optional<FileText>> compared = new LinkedHashMap<>();
   private final List<String> edits = new ArrayList<>();
 
   /**
@@ -61,6 +62,7 @@ public final class LocalChange {
       for (FileText file :
           files.stream().sorted(Comparator.comparing(FileText::name).reversed()).toList()) {
         Optional<FileText> old = host.read(file.name());
+        compared.put(file.name(), old);
         if (!old.map(FileText::base64).equals(Optional.of(file.base64()))) {
           replaced.put(file, old);
           old.filter(text -> !holds(accepted, text)).ifPresent(text -> edits.add(text.name()));
@@ -120,16 +122,22 @@ public final class LocalChange {
       }
       ReloadAnswer reload =
           ChangeNote.during(host.runtime, note, () -> send(new Request.Reload(true)));
+      if (!reload.isApplied()) {
+        return reload;
+      }
       copies.removeObsolete();
-      return reload.isApplied()
-          ? reload.describing(trial.changes(), trial.newErrors(), null)
-          : reload;
+      return reload.describing(trial.changes(), trial.newErrors(), null);
     }
   }
 
   private void writeFiles(CopiedFiles copies) {
     List<Runnable> undo = new ArrayList<>();
     try {
+      compared.forEach((name, old) -> {
+        if (!host.read(name).equals(old)) {
+          throw CommandException.failed(host.path(name) + " was edited meanwhile");
+        }
+      });
       edits.forEach(host::keepEdit);
       files.stream().filter(file -> Files.exists(host.path(file.name()))).forEach(host::restrict);
       replaced.forEach((file, old) -> {

@@ -10,11 +10,14 @@ import dev.sluice.api.rollout.FileText;
 import dev.sluice.api.rollout.RunningFiles;
 import dev.sluice.api.rollout.StoredRevision;
 import dev.sluice.daemon.process.RuntimeDirCheck;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -31,6 +34,7 @@ public final class LocalRollback {
   private final String author;
   private final boolean force;
   private final RunningFiles running;
+  private OptionalLong restored = OptionalLong.empty();
 
   /** Reads the daemon's state, for one call of {@link #run}. */
   public LocalRollback(LocalDirectorFiles host, String author, boolean force) {
@@ -157,13 +161,17 @@ public final class LocalRollback {
       remarks.addAll(copies.restore(target.copies(), preview, running, true));
       List<String> written = new ArrayList<>();
       Stream.concat(change.writtenNames().stream(), copies.names().stream())
-          .filter(name -> !name.equals(FileText.MAIN) || preview.changes().isEmpty())
-          .forEach(name -> written.add(running.path(name) + " is restored"));
+          .filter(name ->
+              !name.equals(FileText.MAIN)
+                  || preview.changes().isEmpty()
+                  || Files.isSymbolicLink(host.path(name)))
+          .forEach(name -> written.add(describeFile(host.path(name)) + " is restored"));
       removed.forEach(name -> written.add(running.path(name) + " removed"));
       boolean stays =
           revision.matches(running.checksums())
               && target.copies().isEmpty()
               && running.trial() == RunningFiles.Trial.NONE;
+      restored = stays ? OptionalLong.empty() : OptionalLong.of(revision.number());
       remarks.addFirst(revision.describe() + (stays ? " stays active" : " is active again"));
       var note = new StoredRevision.Note(author, null, copies.history(preview));
       return finish(
@@ -173,6 +181,19 @@ public final class LocalRollback {
           written,
           String.join("; ", remarks));
     }
+  }
+
+  /** A link may point to another file than it did, and that file gets the text. */
+  private static String describeFile(Path path) {
+    return path
+        + (Files.isSymbolicLink(path)
+            ? ", which is a link to " + ConfigFileReplacer.of(path.toString()).file() + ","
+            : "");
+  }
+
+  /** Returns the revision that {@link #run} has made active instead of another one. */
+  public OptionalLong restored() {
+    return restored;
   }
 
   /** Returns why a revision is not restored unless the operator insists. */

@@ -100,15 +100,18 @@ final class AcceptedConfigRecorder {
     return lastWrite;
   }
 
+  /** Returns the newest revision with these files. */
+  Optional<StoredRevision> find(Path main, LoadResult loaded) {
+    Map<String, String> checksums = checksums(loaded, main);
+    return store.all().filter(revision -> revision.matches(checksums)).findFirst();
+  }
+
   /**
    * Returns whether these files had an error with this identity when they were last accepted. If
    * that is unknown, every error counts as an old one.
    */
-  Predicate<String> errorsOf(Map<String, String> checksums) {
-    return store
-        .all()
-        .filter(revision -> revision.matches(checksums))
-        .findFirst()
+  Predicate<String> errorsOf(Path main, LoadResult loaded) {
+    return find(main, loaded)
         .map(StoredRevision::details)
         .map(StoredRevision.Details::errors)
         .<Predicate<String>>map(errors -> Set.copyOf(errors)::contains)
@@ -171,14 +174,15 @@ final class AcceptedConfigRecorder {
               others(accepted),
               note.copies(),
               accepted.errors,
-              accepted.mainOnly);
+              accepted.mainOnly,
+              accepted.keepsLists);
       // A retry may concern only the plain copy.
       if (!isRetry
           || store
               .newest()
               .filter(newest -> newest.millis() == accepted.at.toEpochMilli())
               .isEmpty()) {
-        store.add(accepted.files, accepted.source, details, accepted.at, accepted.keepsLists);
+        store.add(accepted.files, accepted.source, details, accepted.at);
       }
       if (isRetry) {
         store.mainFiles().addAgain(main, lossMessage);
@@ -201,7 +205,7 @@ final class AcceptedConfigRecorder {
     List<String> rolledOut = accepted.note.rolledOut();
     List<FileText> known =
         rolledOut == null
-            ? store.newest().map(store::others).orElse(List.of())
+            ? store.currentOthers()
             : readInstalled(accepted.main, Set.copyOf(rolledOut)).files();
     return known.stream().filter(file -> accepted.files.find(file.name()).isEmpty()).toList();
   }

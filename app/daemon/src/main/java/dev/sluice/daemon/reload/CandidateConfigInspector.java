@@ -79,7 +79,9 @@ public final class CandidateConfigInspector {
                 file.getKey(),
                 file.getValue().isCopiedAutomatically(),
                 !Files.notExists(main.resolveSibling(file.getKey()), LinkOption.NOFOLLOW_LINKS),
-                inUse.contains(file.getKey())))
+                inUse.contains(file.getKey()),
+                !file.getValue().isCopiedAutomatically()
+                    && file.getValue().kind() != ReferencedFile.Kind.SERVER_LIST))
         .toList();
   }
 

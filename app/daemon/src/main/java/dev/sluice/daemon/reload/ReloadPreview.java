@@ -4,6 +4,7 @@ import dev.sluice.api.config.Candidate;
 import dev.sluice.api.config.DiffAnswer;
 import dev.sluice.api.config.ReloadAnswer;
 import dev.sluice.api.config.ReloadOutcome;
+import dev.sluice.api.rollout.StoredRevision;
 import dev.sluice.config.AccessListKeeper;
 import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.ConfigFile;
@@ -181,7 +182,14 @@ final class ReloadPreview {
         candidate == null
             ? source.successor(file, file.toString(), file)
             : open(source, candidate, file);
-    return complete(DaemonNamespace.load(options, reader));
+    LoadResult loaded = DaemonNamespace.load(options, reader);
+    // A rollback restores the access lists that its files had, whatever faults these have.
+    boolean ownLists =
+        candidate != null
+            && Candidate.isRollback(candidate.name())
+            && !loaded.text().accessListGaps().isEmpty()
+            && recorder.find(file, loaded).filter(StoredRevision::keepsLists).isEmpty();
+    return ownLists ? target.withPlaneDiagnostics(loaded) : complete(loaded);
   }
 
   /** Adds to a parsed file the access lists that stay, and the diagnostics of the data plane. */
@@ -299,7 +307,7 @@ final class ReloadPreview {
     if (candidate != null && Candidate.isRollback(candidate.name())) {
       return BrokenConfigReloadGuard.identities(next).isEmpty()
           ? next
-          : BrokenConfigReloadGuard.without(recorder.errorsOf(checksums), next);
+          : BrokenConfigReloadGuard.without(recorder.errorsOf(file, next), next);
     }
     return force && checksums.equals(AcceptedConfigRecorder.checksums(running.loaded(), file))
         ? BrokenConfigReloadGuard.without(

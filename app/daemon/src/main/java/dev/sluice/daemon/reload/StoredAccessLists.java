@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 /**
  * Applies {@link AccessListKeeper} at a start, when there is no running configuration to compare
  * with. The newest stored revision may have the same fault as the file, so the revisions are
- * replayed from the last one without faults.
+ * replayed from the last one that had only its own lists.
  */
 final class StoredAccessLists {
   private static final Pattern KEYWORD = Pattern.compile("allow|deny");
@@ -40,6 +40,9 @@ final class StoredAccessLists {
         i < history.size() && !versions.getLast().text().accessListGaps().isEmpty();
         i++) {
       RefusedFileFallback.load(options, main, history.get(i).files()).ifPresent(versions::add);
+      if (history.get(i).details() != null && !history.get(i).keepsLists()) {
+        break;
+      }
     }
     return versions.reversed().stream().reduce(AccessListKeeper::keep).orElseThrow();
   }

@@ -50,4 +50,15 @@ class ConfigEditTest {
         .contains("auth_pass")
         .doesNotContain("hunter2");
   }
+
+  @Test
+  void noPartOfAPasswordIsDescribed() {
+    FileSet before = new FileSet(List.of());
+    String text = "$PW=hunter2\nauthentication {\nauth_pass ab}hunter3\n}\n";
+    FileSet after =
+        new FileSet(List.of(FileText.of("", text.getBytes(StandardCharsets.UTF_8), false)));
+    assertThat(ConfigEdit.describe(ConfigEdit.between(before, after)))
+        .contains("$PW=")
+        .doesNotContain("hunter");
+  }
 }

@@ -51,10 +51,10 @@ class CandidateConfigInspectorTest {
             .formatted(folder);
     assertThat(inspect("", next).references())
         .containsExactly(
-            new Inspection.Reference("bin/a.sh", true, false, false),
-            new Inspection.Reference("ca.pem", true, false, false),
-            new Inspection.Reference("own.key", false, false, false),
-            new Inspection.Reference("own.pem", true, false, false));
+            new Inspection.Reference("bin/a.sh", true, false, false, false),
+            new Inspection.Reference("ca.pem", true, false, false, false),
+            new Inspection.Reference("own.key", false, false, false, false),
+            new Inspection.Reference("own.pem", true, false, false, false));
     assertThat(inspect(next, next).references()).allMatch(Inspection.Reference::inUse);
   }
 

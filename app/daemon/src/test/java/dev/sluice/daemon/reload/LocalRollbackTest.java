@@ -16,6 +16,8 @@ import dev.sluice.config.ConfigEnvironment;
 import dev.sluice.config.HostAddress;
 import dev.sluice.daemon.history.CopiedFiles;
 import dev.sluice.daemon.history.LocalChange;
+import dev.sluice.daemon.history.LocalRollback;
+import dev.sluice.daemon.history.StagedFiles;
 import dev.sluice.linux.Addresses;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -223,6 +225,40 @@ class LocalRollbackTest {
     assertThat(answer.refusal()).isNull();
     assertThat(answer.newErrors()).isNotEmpty();
     assertThat(main).hasContent(faulty);
+  }
+
+  @Test
+  void aWrongAccessListGoesAwayEvenIfTheEarlierFileHasAFault() throws Exception {
+    start(service(80, 1, "").replace("lb_kind", "alow 192.0.2.0/24\nlb_kind"));
+    var open = director.running().loaded().configuration();
+    assertThat(reload(FIRST.replace("lb_kind", "allow 203.0.113.0/24\nlb_kind"), false).refusal())
+        .isNull();
+    assertThat(director.rollback(null, false).refusal()).isNull();
+    assertThat(director.running().loaded().configuration()).isEqualTo(open);
+    director.start();
+    assertThat(director.running().loaded().configuration()).as("after a restart").isEqualTo(open);
+  }
+
+  @Test
+  void noNameMakesAnOperatorsFileARollback() throws Exception {
+    start(FIRST);
+    try (var staged = StagedFiles.named(director.runtime, "/root/previous.conf")) {
+      staged.writeMain(service(80, 1, "TCP_CHECK {").getBytes(StandardCharsets.UTF_8));
+      assertThat(director.reloader.dryRun(staged.candidate(), false, null).refusal())
+          .contains("never closed");
+    }
+  }
+
+  @Test
+  void anEditDuringARollbackStopsIt() throws Exception {
+    start(FIRST);
+    director.apply(SECOND);
+    var rollback = new LocalRollback(director.files(), "alice", false);
+    assertThatThrownBy(() -> rollback.run(null, _ -> main.toFile().delete()))
+        .hasMessageContaining("was edited meanwhile");
+    assertThat(
+            director.store.newest().orElseThrow().matches(director.files().running().checksums()))
+        .isTrue();
   }
 
   @Test

@@ -29,12 +29,9 @@ public record Candidate(String content, String name) {
     return STORED + number;
   }
 
-  /**
-   * Returns whether a candidate with this name, or a revision with this source, is that of a
-   * rollback. In revisions that 0.4.0 has stored, a local rollback names the file that it has read.
-   */
+  /** Returns whether a candidate with this name is that of a rollback, and no operator's file. */
   public static boolean isRollback(String name) {
-    return name.equals(PREVIOUS) || name.startsWith(STORED) || name.endsWith("/previous.conf");
+    return name.equals(PREVIOUS) || name.startsWith(STORED);
   }
 
   /**

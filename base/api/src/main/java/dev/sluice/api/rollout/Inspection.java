@@ -44,9 +44,11 @@ public record Inspection(
    *     request
    * @param present whether the director has a file of this name
    * @param inUse whether the running configuration names the file too
+   * @param secret whether the file is a key, a token or another credential
    */
   @Json
-  public record Reference(String name, boolean automatic, boolean present, boolean inUse) {}
+  public record Reference(
+      String name, boolean automatic, boolean present, boolean inUse, boolean secret) {}
 
   /**
    * An error in the new files, or something that they name and the director lacks.

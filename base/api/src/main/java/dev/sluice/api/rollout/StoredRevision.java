@@ -33,6 +33,8 @@ public record StoredRevision(
    * @param copies what the change has done to scripts, certificates and other referenced files
    * @param errors the identities of the errors with which the files were accepted; null if unknown
    * @param mainOnly whether the included files are unknown
+   * @param keepsLists whether access lists of an earlier revision stay active, because errors hide
+   *     its own
    */
   @Json
   public record Details(
@@ -41,7 +43,8 @@ public record StoredRevision(
       List<FileText> others,
       List<Copy> copies,
       @Nullable List<String> errors,
-      boolean mainOnly) {}
+      boolean mainOnly,
+      boolean keepsLists) {}
 
   /**
    * A referenced file that sluice has written or removed, with its checksums.
@@ -96,11 +99,21 @@ public record StoredRevision(
     return details != null && details.mainOnly();
   }
 
+  /**
+   * Returns whether a rollback has made this revision. In 0.4.0, that names the file it has read.
+   */
+  public boolean isRollback() {
+    return Candidate.isRollback(source) || source.endsWith("/previous.conf");
+  }
+
+  /** Returns whether access lists of an earlier revision stay active. */
+  public boolean keepsLists() {
+    return details != null && details.keepsLists();
+  }
+
   /** Returns whether the change is known to have been made on this director alone. */
   public boolean isLocal() {
-    return details != null
-        ? details.local()
-        : Candidate.isRollback(source) && !source.equals(Candidate.PREVIOUS);
+    return details != null ? details.local() : isRollback() && !source.equals(Candidate.PREVIOUS);
   }
 
   /** Returns whether this is the configuration whose files have these checksums. */
