@@ -13,6 +13,7 @@ import java.text.ParseException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Semaphore;
+import java.util.regex.Pattern;
 
 /**
  * Reads the file of a {@code real_server file} source. The parser accepts what people and tools
@@ -24,6 +25,10 @@ final class ServerListFileReader {
   private static final int MAX_BYTES = 1 << 20;
   private static final String SYNTAX_REMEDY =
       "write ADDRESS [PORT] [weight N] on each line, or CSV with a column titled address";
+
+  /** A row whose weight would become its port if the empty cell were skipped. */
+  private static final Pattern EMPTY_PORT =
+      Pattern.compile("[\\s\"]*(?:[\\d.]+|[\\p{XDigit}:]+)[\\s\"]*[,;][\\s\"]*[,;][\\s\"]*\\d");
 
   /** A large file needs megabytes while it is parsed, so only two of them are read at a time. */
   private static final Semaphore LARGE_READS = new Semaphore(2);
@@ -110,13 +115,24 @@ final class ServerListFileReader {
     if (table == null) {
       return parseLines(lines);
     }
+    Reading asTable = () -> new ServerListing(table.servers(), null, table.ignoredColumns());
+    Reading asLines = () -> parseLines(lines);
+    return table.mayBePlain() ? firstValid(asLines, asTable) : firstValid(asTable, asLines);
+  }
+
+  private interface Reading {
+    ServerListing read() throws ParseException;
+  }
+
+  /** If both readings fail, the one that came further has the better message. */
+  private static ServerListing firstValid(Reading first, Reading second) throws ParseException {
     try {
-      return new ServerListing(table.servers(), null, table.ignoredColumns());
-    } catch (ParseException inTable) {
+      return first.read();
+    } catch (ParseException inFirst) {
       try {
-        return parseLines(lines);
-      } catch (ParseException inLines) {
-        throw inLines.getErrorOffset() > inTable.getErrorOffset() ? inLines : inTable;
+        return second.read();
+      } catch (ParseException inSecond) {
+        throw inSecond.getErrorOffset() > inFirst.getErrorOffset() ? inSecond : inFirst;
       }
     }
   }
@@ -129,6 +145,9 @@ final class ServerListFileReader {
       if (servers.isEmpty() && line.headerColumns() > 0) {
         columns = line.headerColumns();
         continue;
+      }
+      if (columns == 3 && EMPTY_PORT.matcher(lines.get(i)).lookingAt()) {
+        throw new ParseException("its port may be empty only if all lines are CSV", i);
       }
       try {
         servers.addAll(line.servers(columns == 3));

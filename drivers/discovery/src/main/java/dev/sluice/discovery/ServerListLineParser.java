@@ -91,7 +91,11 @@ final class ServerListLineParser {
     if (endpoint(address) == null) {
       throw new ParseException(address.isEmpty() ? "its address is empty" : noAddress(address), 0);
     }
-    DiscoveredServer server = new ServerListLineParser(address).servers(false).getFirst();
+    var cell = new ServerListLineParser(address);
+    if (cell.tokens.size() > 1) {
+      throw new ParseException(quote(address) + " is more than an address and a port", 0);
+    }
+    DiscoveredServer server = cell.servers(false).getFirst();
     int number = port.isEmpty() ? server.port() : port(port);
     if (server.port() != 0 && server.port() != number) {
       throw new ParseException("it has two ports, " + server.port() + " and " + number, 0);

@@ -122,6 +122,14 @@ final class ServerListTable {
         .toList();
   }
 
+  /**
+   * Returns whether the header may be one of the plain format, in which tabs only align the words,
+   * and a comment or a space may follow a title.
+   */
+  boolean mayBePlain() {
+    return separator == '\t' || !ignoredColumns().isEmpty();
+  }
+
   /** Parses the rows below the header. */
   List<DiscoveredServer> servers() throws ParseException {
     String text = String.join("\n", lines.subList(headerLine + 1, lines.size()));

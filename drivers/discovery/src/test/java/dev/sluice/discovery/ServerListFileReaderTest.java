@@ -87,6 +87,27 @@ class ServerListFileReaderTest {
         .hasMessageContaining(cause);
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "address,port,weight # web\n192.0.2.21,8080,2\n192.0.2.22,80\n",
+        "address,port weight\n192.0.2.21,8080 2\n192.0.2.22,80\n",
+        "address\tport\tweight\n192.0.2.21\t8080\t2\n192.0.2.22\t\t80\n",
+        "address,port,weight\n192.0.2.21:8080 weight 2\n192.0.2.22,80\n",
+        "address,port\n192.0.2.21:8080 weight 2 192.0.2.22:80\n"
+      })
+  void plainLinesBelowAHeaderKeepTheirMeaning(String text) throws ServerSourceException {
+    assertThat(lines(ServerListFileReader.parse(text, true)))
+        .containsExactly("192.0.2.21 8080 weight 2", "192.0.2.22 80");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"192.0.2.21;;3\n192.0.2.22 80\n", "192.0.2.21;;1,5\n"})
+  void aWeightAfterAnEmptyCellNeverBecomesThePort(String rows) {
+    assertThatThrownBy(() -> ServerListFileReader.parse("address;port;weight\n" + rows, true))
+        .isInstanceOf(ServerSourceException.class);
+  }
+
   @Test
   void anEmptyCellShiftsNoOther() throws ServerSourceException {
     assertThat(
