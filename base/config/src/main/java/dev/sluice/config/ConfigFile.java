@@ -167,11 +167,17 @@ public final class ConfigFile {
       ParsedServiceCache unchanged,
       @Nullable ConditionalId director) {
     Set<String> skipped = new HashSet<>();
+    Set<String> blamed = new HashSet<>();
     while (true) {
       try {
         return readWithout(skipped, environment, unchanged, director);
       } catch (ReadBudget.ExhaustedException e) {
-        skipped.add(Objects.requireNonNull(e.include()));
+        String include = Objects.requireNonNull(e.include());
+        if (blamed.add(include) && blamed.size() == 2) {
+          // The first file may only have been the largest so far, and may fit without this one.
+          skipped.clear();
+        }
+        skipped.add(include);
       }
     }
   }

@@ -8,20 +8,26 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What is left of a main file that does not fit into the heap. */
 final class ReadBudgetTest {
-  private static final ConfigEnvironment SMALL =
-      new FakeEnvironment() {
-        @Override
-        public HeapLimit heapLimit() {
-          return new HeapLimit(4 << 20);
-        }
-      };
+  private static final ConfigEnvironment SMALL = withHeap(4);
 
   @TempDir Path folder;
+
+  private static ConfigEnvironment withHeap(long megabytes) {
+    return new FakeEnvironment() {
+      @Override
+      public HeapLimit heapLimit() {
+        return new HeapLimit(megabytes << 20);
+      }
+    };
+  }
 
   private static String services(int count) {
     String service =
@@ -53,6 +59,45 @@ final class ReadBudgetTest {
       assertThat(reloaded.configuration()).isEqualTo(fresh.configuration());
       assertThat(reloaded.exceededLimit()).isEqualTo(fresh.exceededLimit());
     }
+  }
+
+  @Test
+  void aLargeIncludeThatFitsIsNotSkippedForALaterOne() throws IOException {
+    Files.writeString(folder.resolve("a.conf"), services(160));
+    Files.writeString(folder.resolve("b.conf"), "~SEQ(i, 1, 900000) $V=1\n");
+    Path main = Files.writeString(folder.resolve("main"), "include *.conf\n");
+    LoadResult loaded = ConfigLoader.load(main, SMALL);
+    assertThat(loaded.exceededLimit().orElseThrow().message()).contains("b.conf");
+    assertThat(loaded.configuration().virtualServers()).hasSize(160);
+  }
+
+  /**
+   * The heaps are the defaults with 512 MB, 1 GB and 2 GB. The last two files exceed the maxima of
+   * the data plane, which must get them so that it can load a part.
+   */
+  @ParameterizedTest
+  @Tag("rest")
+  @CsvSource({
+    "240, 10000, 2, ''",
+    "470, 10000, 10, ''",
+    "940, 10000, 10, TCP_CHECK { }",
+    "470, 33000, 1, ''",
+    "470, 1, 17000, ''"
+  })
+  void aLargeFileThatFitsIsReadWhole(int heap, int services, int servers, String check) {
+    String pool =
+        IntStream.range(0, servers)
+            .mapToObj(
+                i -> "real_server 198.18.%d.%d {\n%s\n}\n".formatted(i / 250, 1 + i % 250, check))
+            .collect(Collectors.joining());
+    String text =
+        IntStream.rangeClosed(1, services)
+            .mapToObj(i -> "virtual_server 192.0.2.10 %d {\nlb_kind DR\n%s}\n".formatted(i, pool))
+            .collect(Collectors.joining());
+    LoadResult loaded = ConfigLoader.parse("x", text, withHeap(heap));
+    assertThat(loaded.exceededLimit()).isEmpty();
+    assertThat(loaded.configuration().virtualServers().size()).isEqualTo(services);
+    assertThat(loaded.configuration().virtualServers().getLast().realServers()).hasSize(servers);
   }
 
   @Test

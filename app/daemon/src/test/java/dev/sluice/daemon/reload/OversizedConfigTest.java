@@ -26,6 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Configurations above the limits, in a small heap. */
+@Tag("rest")
 class OversizedConfigTest {
   private static final String SERVICE =
       "virtual_server 192.0.2.10 %d {\nlb_algo rr\nlb_kind DR\nprotocol TCP\n%s}\n";
@@ -35,7 +36,6 @@ class OversizedConfigTest {
   @TempDir Path folder;
 
   @Test
-  @Tag("rest")
   void aReloadRefusesEachAndAStartSkipsOnlyItsFile() throws Exception {
     String heap = "fit into the memory for sluice (a Java heap of 9";
     assertThat(CappedJvm.run(96, Attempts.class, folder.toString()).lines())
