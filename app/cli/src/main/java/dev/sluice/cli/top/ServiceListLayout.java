@@ -189,16 +189,12 @@ final class ServiceListLayout {
           ? HumanUnits.since(drained.since(), now)
           : HumanUnits.text(Duration.between(now, HumanUnits.parseInstant(deadline))) + " left";
     }
-    if (server.drain() != null) {
-      return HumanUnits.since(server.drain().since(), now);
-    }
     Check check = server.check();
     return check == null ? "" : HumanUnits.since(check.since(), now);
   }
 
   private @Nullable ServiceOverride findDrain(String service, Real server) {
-    return TopDrainToggle.findDrain(
-        service, TopRateCalculator.RowKey.of(service, server).server(), top.sample());
+    return TopDrainToggle.findDrain(service, server, top.sample().status().overrides());
   }
 
   private static String number(NumericColumn column, Row row, @Nullable TopTrafficCounts rate) {

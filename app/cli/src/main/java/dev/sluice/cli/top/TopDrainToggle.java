@@ -8,6 +8,7 @@ import dev.sluice.cli.top.ScrollableServiceList.Row;
 import dev.sluice.cli.top.TopRateCalculator.RowKey;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,9 +24,12 @@ final class TopDrainToggle {
    */
   static ServiceChange change(Row row, DaemonStatusSample sample) {
     RowKey rowKey = row.key();
+    List<ServiceOverride> overrides = sample.status().overrides();
     boolean drained =
-        findDrain(rowKey.service(), rowKey.server(), sample) != null
-            || (row instanceof Row.OfServer(String _, Real real) && real.drain() != null);
+        (row instanceof Row.OfServer(String service, Real real)
+                ? findDrain(service, real, overrides)
+                : findDrain(rowKey.service(), null, overrides))
+            != null;
     return ServiceChange.of(
         drained ? Operation.UNDRAIN : Operation.DRAIN,
         rowKey.server() == null ? rowKey.service() : null,
@@ -34,24 +38,33 @@ final class TopDrainToggle {
 
   /**
    * Returns the runtime override that drains a server or a whole service. The server may also be
-   * down. An override of the server takes precedence over one of its service.
+   * down. An override in this service takes precedence over one in all services, and that over one
+   * of the whole service.
    *
-   * @param server the server's address and port, or null for the service itself
+   * @param server the server, or null for the service itself
    * @return the override, or null if there is none
    */
   static @Nullable ServiceOverride findDrain(
-      String service, @Nullable String server, DaemonStatusSample sample) {
+      String service, @Nullable Real server, List<ServiceOverride> overrides) {
+    String id = server == null ? null : RowKey.of(service, server).server();
     ServiceOverride serviceDrain = null;
-    for (ServiceOverride o : sample.status().overrides()) {
+    ServiceOverride inAllServices = null;
+    for (ServiceOverride o : overrides) {
       if (o.admin() != null && o.service().equals(service)) {
         if (o.real() == null) {
           serviceDrain = o;
-        } else if (o.real().equals(server)) {
+        } else if (o.real().equals(id)) {
           return o;
         }
+      } else if (o.service().equals(ServiceOverride.ALL_SERVICES)
+          && server != null
+          && server.drain() != null
+          && server.drain().since().equals(o.since())
+          && (server.address().equals(o.real()) || Objects.equals(id, o.real()))) {
+        inAllServices = o;
       }
     }
-    return serviceDrain;
+    return inAllServices != null ? inAllServices : serviceDrain;
   }
 
   /**
