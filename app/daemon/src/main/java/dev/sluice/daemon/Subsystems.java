@@ -370,7 +370,7 @@ final class Subsystems {
    */
   void reclaimHeap() {
     heap.tick(System.nanoTime());
-    heap.collectAfterBurst(configuration.get(), System.nanoTime());
+    heap.collectAfterBurst(configuration.get(), this::countServers, System.nanoTime());
     heap.limitGrowth(configuration.get(), this::countServers);
   }
 

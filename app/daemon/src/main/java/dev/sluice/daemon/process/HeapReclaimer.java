@@ -148,9 +148,10 @@ public final class HeapReclaimer {
 
   /**
    * Collects when the heap has grown fast, by more than a fifth, and has come to rest, unless the
-   * peers might notice the pause. Called once a second.
+   * peers might notice the pause, or it might outlast the second between two adverts. Called once a
+   * second.
    */
-  public void collectAfterBurst(Configuration running, long nowNanos) {
+  public void collectAfterBurst(Configuration running, LongSupplier serverCount, long nowNanos) {
     Long end = periodEndNanos;
     if (end != null && nowNanos - end < 0) {
       return;
@@ -161,7 +162,8 @@ public final class HeapReclaimer {
     if (hadBurst
         && !busy
         && used - liveBytes > Math.max(BURST_BYTES, liveBytes / 5)
-        && peersToleratePause(running)) {
+        && peersToleratePause(running)
+        && expectedPause(serverCount).multipliedBy(2).compareTo(DEFAULT_MAX_PAUSE) <= 0) {
       collectNow();
     }
     hadBurst = busy;
@@ -180,13 +182,16 @@ public final class HeapReclaimer {
     if (growth < Math.max(nextCheckBytes, liveBytes)) {
       return;
     }
-    Duration pause = BASE_PAUSE.plus(PAUSE_PER_SERVER.multipliedBy(serverCount.getAsLong()));
-    long tolerated = toleratedGrowth(pause, maxToleratedPause(running));
+    long tolerated = toleratedGrowth(expectedPause(serverCount), maxToleratedPause(running));
     if (growth >= tolerated) {
       collectNow();
     } else {
       nextCheckBytes = Math.min(growth + SLACK_BYTES, tolerated);
     }
+  }
+
+  private static Duration expectedPause(LongSupplier serverCount) {
+    return BASE_PAUSE.plus(PAUSE_PER_SERVER.multipliedBy(serverCount.getAsLong()));
   }
 
   /**

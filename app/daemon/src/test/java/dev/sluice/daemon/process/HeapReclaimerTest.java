@@ -71,15 +71,21 @@ class HeapReclaimerTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"advert_int 1, 10, 1", "advert_int 1, 1, 0", "advert_int 0.5, 10, 0"})
-  void aBurstIsCollectedWhenItIsOver(String line, long megabytesPerSecond, int expected) {
+  @CsvSource({
+    "advert_int 1, 10, 100000, 1",
+    "advert_int 1, 10, 400000, 0",
+    "advert_int 1, 1, 100000, 0",
+    "advert_int 0.5, 10, 100000, 0"
+  })
+  void aBurstIsCollectedWhenItIsOver(
+      String line, long megabytesPerSecond, long servers, int expected) {
     Configuration running = router(line);
     for (int second = 0; second < 120; second++) {
       if (second < 60) {
         heap += megabytesPerSecond << 20;
         assertThat(collections).hasValue(0);
       }
-      care.collectAfterBurst(running, second * SECOND);
+      care.collectAfterBurst(running, () -> servers, second * SECOND);
     }
     assertThat(collections).hasValue(expected);
   }
