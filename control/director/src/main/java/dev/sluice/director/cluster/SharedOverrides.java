@@ -191,7 +191,8 @@ public final class SharedOverrides {
             .collect(Collectors.toSet());
     Map<Item, @Nullable String> ended = new LinkedHashMap<>();
     known.set().all().stream()
-        .filter(c -> isObsolete(c.item()) && !coveredInUse.contains(c.terms().covers()))
+        .filter(c -> isObsolete(c.item()))
+        .filter(c -> !c.item().isServerDrain() || !coveredInUse.contains(c.terms().covers()))
         .forEach(c -> ended.put(c.item(), null));
     return withLocalChanges(ended, Map.of(), "a reload", now);
   }

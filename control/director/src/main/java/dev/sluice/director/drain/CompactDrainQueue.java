@@ -30,17 +30,23 @@ final class CompactDrainQueue {
   private Map<VirtualServer.Key, VirtualServer> services = Map.of();
   private CompactDrains drains = CompactDrains.NONE;
 
-  /** Queues the servers that have just been drained, ahead of the earlier ones. */
+  /**
+   * Queues the servers that have just been drained, ahead of the earlier ones. A last resort never
+   * leaves the queue, so it goes to the end, where it holds up no other server.
+   */
   void update(Map<VirtualServer.Key, VirtualServer> next, CompactDrains nextDrains) {
     Set<ServerId> stillPending = new HashSet<>();
     List<ServerId> fresh = new ArrayList<>();
+    List<ServerId> lastResorts = new ArrayList<>();
     for (VirtualServer service : nextDrains.isEmpty() ? List.<VirtualServer>of() : next.values()) {
       VirtualServer old = services.get(service.key());
       for (int i = 0; i < service.realServers().size(); i++) {
         RealServer server = service.realServers().get(i);
         if (server.admin() != null && nextDrains.find(service.key(), server) != null) {
           var id = new ServerId(service.key(), new RealKey(server.address(), server.port()));
-          if (pending.contains(id)) {
+          if (server.lastResort()) {
+            lastResorts.add(id);
+          } else if (pending.contains(id)) {
             stillPending.add(id);
           } else if (old == null || !wasDrained(old, i, server)) {
             fresh.add(id);
@@ -50,6 +56,7 @@ final class CompactDrainQueue {
     }
     pending.retainAll(stillPending);
     fresh.reversed().forEach(pending::addFirst);
+    pending.addAll(lastResorts);
     services = nextDrains.isEmpty() ? Map.of() : next;
     drains = nextDrains;
   }
@@ -60,7 +67,6 @@ final class CompactDrainQueue {
     return before != null
         && before.address().equals(server.address())
         && before.port() == server.port()
-        && before.lastResort() == server.lastResort()
         && drains.find(old.key(), before) != null;
   }
 

@@ -10,9 +10,13 @@ import dev.sluice.sync.SharedChange.Item;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -27,6 +31,9 @@ import java.util.stream.Stream;
 public record CompactDrain(ServiceOverride override, InetAddress address, Set<String> except) {
   /** Separates the state from each exception in a shared value. */
   static final String SEPARATOR = "\n";
+
+  /** A server with more ports than this is only drained by its name, to keep the drain small. */
+  private static final int MAX_PORTS_OF_NAME = 10;
 
   /**
    * Reads the reported and stored form.
@@ -62,16 +69,41 @@ public record CompactDrain(ServiceOverride override, InetAddress address, Set<St
             .withExceptions(lines.subList(1, lines.size())));
   }
 
-  /** Returns a drain for each address of the servers that a change has selected. */
-  static List<CompactDrain> of(
-      ServiceChange change, List<ServerInService> selected, ServiceOverride state) {
+  /** Returns the drains with these keys and this state. */
+  static List<CompactDrain> of(Set<Item> items, ServiceOverride state) {
     String value = Objects.requireNonNull(OverrideValueCodec.encode(state, Aspect.ADMIN));
-    return selected.stream()
-        .map(member -> member.server().address())
-        .distinct()
-        .map(address -> item(CompactDrains.selector(change), address))
+    return items.stream()
         .map(item -> of(item, value, state.lastResort() != null, Instant.parse(state.since())))
         .toList();
+  }
+
+  /**
+   * Returns the keys of the drains that a change for all services needs, one for each address. A
+   * name also gets one for each port that only servers of that name have, so that they stay drained
+   * if they are renamed.
+   */
+  static Set<Item> items(ServiceChange change, Map<VirtualServer.Key, VirtualServer> services) {
+    String selector = CompactDrains.selector(change);
+    Set<InetAddress> addresses =
+        ServerInService.selectedBy(change, services).stream()
+            .map(member -> member.server().address())
+            .collect(Collectors.toSet());
+    Set<Item> items = new LinkedHashSet<>();
+    ServerInService.findByAddress(addresses, services.values())
+        .forEach((address, members) -> {
+          items.add(item(selector, address));
+          Set<Integer> ports = new TreeSet<>();
+          Set<Integer> portsOfOthers = new HashSet<>();
+          for (ServerInService member : members) {
+            RealServer server = member.server();
+            (selector.equals(server.name()) ? ports : portsOfOthers).add(server.port());
+          }
+          ports.removeAll(portsOfOthers);
+          if (ports.size() <= MAX_PORTS_OF_NAME) {
+            ports.forEach(port -> items.add(item(Addresses.endpoint(address, port), address)));
+          }
+        });
+    return items;
   }
 
   /** Returns the key of the drain of the servers that a name or address selects at an address. */

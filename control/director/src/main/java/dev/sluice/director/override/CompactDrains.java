@@ -177,11 +177,11 @@ public final class CompactDrains {
             .collect(Collectors.groupingBy(member -> member.server().address()));
     List<CompactDrain> rest = new ArrayList<>();
     for (CompactDrain drain : all) {
+      List<ServerInService> members = selected.getOrDefault(drain.address(), List.of());
       List<ServerInService> released =
-          selected.getOrDefault(drain.address(), List.of()).stream()
-              .filter(member -> drain.covers(member.service(), member.server()))
-              .toList();
-      if (change.service() == null && endsWhole(change, drain, !released.isEmpty(), services)) {
+          members.stream().filter(m -> drain.covers(m.service(), m.server())).toList();
+      boolean overlaps = members.stream().anyMatch(member -> drain.selects(member.server()));
+      if (change.service() == null && endsWhole(change, drain, overlaps, services)) {
         continue;
       }
       rest.add(released.isEmpty() ? drain : withExceptions(drain, change, released));
@@ -191,7 +191,8 @@ public final class CompactDrains {
 
   /**
    * Returns whether a change for all services leaves nothing of a drain. A change for one service
-   * never ends a drain, because another site may have the server in other services.
+   * never ends a drain, because another site may have the server in other services. Nor does a
+   * narrower drain, because the wider one must still apply to servers that are added later.
    */
   private static boolean endsWhole(
       ServiceChange change,
@@ -202,6 +203,7 @@ public final class CompactDrains {
     return selector.equals(drain.selector())
         || selector.equals(Addresses.text(drain.address()))
         || (overlaps
+            && !isDrainInAllServices(change)
             && services.values().stream()
                 .allMatch(s ->
                     s.realServers().stream()

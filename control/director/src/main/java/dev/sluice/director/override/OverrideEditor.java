@@ -228,7 +228,7 @@ public final class OverrideEditor {
     boolean isCompact =
         compact.holds(change)
             || (selected.size() > MANY_SERVICES && compactIsKnown)
-            || (selected.size() > 1 && overrides.size() + more > MAX_OVERRIDES);
+            || (more > 0 && overrides.size() + more > MAX_OVERRIDES);
     if (selected.isEmpty()) {
       editAdminState(change, edit);
       return;
@@ -238,7 +238,8 @@ public final class OverrideEditor {
       return;
     }
     ServiceOverride state = edit.apply(OverrideFactory.empty("", null, now));
-    compact = compact.without(change, this::running).with(CompactDrain.of(change, selected, state));
+    List<CompactDrain> drains = CompactDrain.of(CompactDrain.items(change, running()), state);
+    compact = compact.without(change, this::running).with(drains);
     // A server's own drain takes precedence, so it must get the new state too.
     selected.stream().filter(this::hasOwnDrain).forEach(member -> edit(member, edit));
   }

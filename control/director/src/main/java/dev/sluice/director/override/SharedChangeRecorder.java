@@ -198,38 +198,43 @@ public final class SharedChangeRecorder {
     }
     Supplier<Map<VirtualServer.Key, VirtualServer>> running =
         () -> overrides.applyExceptCompact(baseServices, now);
+    Set<Item> named =
+        creates || namesServerInManyServices(change, running)
+            ? CompactDrain.items(change, running.get())
+            : Set.of();
     List<CompactDrain> created =
-        overrides.compact().all().stream()
-            .filter(drain -> creates && drain.selector().equals(CompactDrains.selector(change)))
-            .toList();
+        overrides.compact().retain(drain -> creates && named.contains(drain.item())).all();
     CompactDrains before = scope.shared() ? sharedDrains : localBefore;
     CompactDrains after = before.without(change, running).with(created);
     sharedDrains = after;
-    Set<Item> items =
-        new LinkedHashSet<>(before.differenceTo(after).with(created).byItem().keySet());
-    if (!creates && change.service() == null && change.real() != null) {
-      // A peer may have such a drain that is local, or that has not arrived yet.
-      List<ServerInService> selected = ServerInService.selectedBy(change, running.get());
-      if (selected.size() > OverrideEditor.MANY_SERVICES) {
-        selected.stream()
-            .map(member -> member.server().address())
-            .distinct()
-            .forEach(
-                address -> items.add(CompactDrain.item(CompactDrains.selector(change), address)));
-      }
-    }
+    Set<Item> items = new LinkedHashSet<>(before.differenceTo(after).byItem().keySet());
+    // Even an undrain names them: a peer may have such a drain that is local, or has not arrived.
+    items.addAll(named);
     Map<Item, CompactDrain> drains = after.byItem();
     for (Item item : items) {
       CompactDrain drain = drains.get(item);
       values.putLast(item, drain == null ? null : drain.value());
-      int keep = drain != null && created.contains(drain) ? currentTerms.keep() : 0;
+      boolean isNew = drain != null && created.contains(drain);
+      // With the same "covers", a broken --keep cancels all drains of the command together.
       terms.put(
-          item, new Terms("", keep, false, drain != null && drain.override().lastResort() != null));
+          item,
+          new Terms(
+              isNew ? currentTerms.covers() : "",
+              isNew ? currentTerms.keep() : 0,
+              false,
+              drain != null && drain.override().lastResort() != null));
     }
     if (creates) {
       // The compact drain covers the other ports, so nobody may extend the servers' own drains.
       currentTerms = new Terms("", currentTerms.keep(), false, currentTerms.lastResort());
     }
+  }
+
+  private static boolean namesServerInManyServices(
+      ServiceChange change, Supplier<Map<VirtualServer.Key, VirtualServer>> running) {
+    return change.service() == null
+        && change.real() != null
+        && ServerInService.selectedBy(change, running.get()).size() > OverrideEditor.MANY_SERVICES;
   }
 
   private void recordItem(Item item) {

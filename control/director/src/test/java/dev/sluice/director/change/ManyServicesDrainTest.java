@@ -29,6 +29,7 @@ import dev.sluice.sync.SyncSnapshot;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -124,6 +125,7 @@ class ManyServicesDrainTest {
 
   @ParameterizedTest
   @EnumSource(names = {"ALONE", "SHARED"})
+  @Tag("long")
   void moreDrainsThanTheLimitOfOverridesSurviveARestart(Mode how) {
     start(how, 1_100, 11);
     a.change(
@@ -175,6 +177,58 @@ class ManyServicesDrainTest {
     assertThat(a.view().overrides().isEmpty()).isTrue();
   }
 
+  /** Gives all services the same server ports, and web1 this name. */
+  private void reloadWithOnePort(String name) {
+    String text = file(SERVICES, 2).replaceAll("(real_server \\S+) \\d+", "$1 80");
+    for (TestDirector one : List.of(b, a)) {
+      one.configure(text.replace("web1", name).replace("DR", "NAT"))
+          .give(new DirectorInput.FileComplete());
+    }
+    exchange();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aRenamedServerStaysDrained(Mode how) {
+    mode = how;
+    reloadWithOnePort("web1");
+    order(real(DRAIN, "web1"));
+    order(ServiceChange.of(UNDRAIN, "192.0.2.10:1", "web1"));
+    reloadWithOnePort("www1");
+    reloadWithOnePort("www1"); // by now, the directors know that neither has the old name
+    assertDrained(SERVICES - 1);
+    order(real(UNDRAIN, "www1"));
+    reloadWithOnePort("web1");
+    assertDrained(0);
+    assertThat(a.view().overrides().isEmpty()).isTrue();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aNarrowerDrainDoesNotEndTheDrainOfTheAddress(Mode how) {
+    mode = how;
+    reloadWithOnePort("web1");
+    order(real(DRAIN, HOST));
+    order(real(MAINTENANCE, HOST + ":80"));
+    start(how, SERVICES, 2);
+    assertDrained(SERVICES);
+    order(real(UNDRAIN, "web1"));
+    assertDrained(0);
+    assertThat(a.view().overrides().compact().all())
+        .noneMatch(d -> HOST.equals(d.override().real()));
+  }
+
+  @Test
+  void aBrokenPromiseCancelsTheWholeDrainOfAName() {
+    reloadWithOnePort("web1");
+    a.change(real(DRAIN, "web1").keeping(1));
+    b.pass(1_000);
+    b.change(real(DRAIN, "web2").keeping(1));
+    exchange();
+    assertDrained(SERVICES);
+    assertThat(drained(a)).containsOnly("21:80");
+  }
+
   @Test
   void aLocalDrainIsNotSharedByALaterException() {
     start(Mode.LOCAL, SERVICES, 2);
@@ -212,6 +266,7 @@ class ManyServicesDrainTest {
   }
 
   @Test
+  @Tag("long")
   void anOlderPeerGetsWhatFitsItsLimitAndIsNamedBeyondIt() {
     start(Mode.SHARED, 5_001, 2);
     hearOlderPeer();
@@ -230,6 +285,29 @@ class ManyServicesDrainTest {
                         ServiceChange.Operation.SET, null, "web2", 5, null, null, null))
                 .refused())
         .contains("more than 10000 runtime overrides", "--service");
+  }
+
+  @Test
+  @Tag("long")
+  void aServerInOneServiceCanBeDrainedAtTheLimit() {
+    start(Mode.SHARED, 1_000, 10);
+    a.configure(file(1_000, 10).replaceFirst("real_server", "real_server 192.0.2.99 1 {\n}\n$0"));
+    hearOlderPeer();
+    IntStream.rangeClosed(1, 10).forEach(n -> a.change(real(DRAIN, "web" + n)));
+    a.change(real(DRAIN, "192.0.2.99"));
+    assertThat(drained(a)).hasSize(10_001);
+  }
+
+  @Test
+  @Tag("long")
+  void aLastResortDoesNotKeepOtherServersFromBeingCounted() {
+    start(Mode.SHARED, 1_000, 11);
+    a.change(real(DRAIN, "web1"));
+    IntStream.rangeClosed(2, 11)
+        .forEach(n -> a.change(real(DRAIN, "web" + n).withLastResort(true)));
+    assertThat(a.told().serverUsage().rows())
+        .filteredOn(row -> row.id().server().address().getHostAddress().equals(HOST))
+        .hasSize(1_000);
   }
 
   /** 0.4.0 reads neither the compact drain nor the mark of its stand-in. */
