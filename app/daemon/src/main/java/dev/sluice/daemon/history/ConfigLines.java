@@ -5,7 +5,6 @@ import dev.sluice.config.ConfigText;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -52,17 +51,35 @@ public final class ConfigLines {
    * block that all versions have equally often are left out, so the work depends on the difference.
    */
   static List<ConfigLines> of(List<List<String>> versions) {
-    var split = new IdentityHashMap<List<String>, List<String>>();
+    Map<List<String>, List<String>> split = new HashMap<>();
     List<List<String>> all =
         versions.stream().map(text -> split.computeIfAbsent(text, ConfigLines::sections)).toList();
+    all =
+        withoutCommonStart(withoutCommonStart(all).stream().map(List::reversed).toList()).stream()
+            .map(List::reversed)
+            .toList();
     Map<String, int[]> counts = new HashMap<>();
     for (int i = 0; i < all.size(); i++) {
       for (String section : all.get(i)) {
-        counts.computeIfAbsent(section, _ -> new int[all.size()])[i]++;
+        counts.computeIfAbsent(section, _ -> new int[versions.size()])[i]++;
       }
     }
     counts.values().removeIf(each -> IntStream.of(each).allMatch(count -> count == each[0]));
     return all.stream().map(sections -> new ConfigLines(sections, counts.keySet())).toList();
+  }
+
+  private static List<List<String>> withoutCommonStart(List<List<String>> versions) {
+    List<String> first = versions.getFirst();
+    int common = first.size();
+    for (List<String> other : versions) {
+      int same = 0;
+      while (same < Math.min(common, other.size()) && first.get(same).equals(other.get(same))) {
+        same++;
+      }
+      common = same;
+    }
+    int start = common;
+    return versions.stream().map(sections -> sections.subList(start, sections.size())).toList();
   }
 
   private ConfigLines(List<String> sections, Set<String> differing) {
@@ -76,26 +93,39 @@ public final class ConfigLines {
 
   /** Cuts a file after each line that closes a top-level block. */
   private static List<String> sections(List<String> base64) {
-    String text = new String(new FileText("", base64, false, null).bytes(), StandardCharsets.UTF_8);
+    byte[] text = new FileText("", base64, false, null).bytes();
     List<String> sections = new ArrayList<>();
-    Matcher tokens = TOKEN.matcher(text);
+    int start = 0;
     int open = 0;
-    for (int start = 0, from = 0, to; from < text.length(); from = to + 1) {
-      int end = text.indexOf('\n', from);
-      to = end < 0 ? text.length() : end;
-      boolean closes = false;
-      if (text.indexOf('{', from, to) >= 0 || text.indexOf('}', from, to) >= 0) {
-        for (tokens.region(from, to); tokens.find(); ) {
-          char first = text.charAt(tokens.start());
-          closes |= first == '}';
-          open = Math.max(0, open + (first == '{' ? 1 : first == '}' ? -1 : 0));
+    boolean closes = false;
+    boolean quoted = false;
+    boolean comment = false;
+    boolean variable = false;
+    for (int i = 0; i < text.length; i++) {
+      byte next = text[i];
+      if (next == '\n') {
+        if (closes && open == 0) {
+          sections.add(new String(text, start, i - start, StandardCharsets.UTF_8));
+          start = i + 1;
         }
-      }
-      if ((closes && open == 0) || to + 1 >= text.length()) {
-        sections.add(text.substring(start, to));
-        start = to + 1;
+        closes = quoted = comment = false;
+      } else if (next == '"') {
+        quoted = !quoted;
+      } else if (!quoted && (next == '#' || next == '!')) {
+        comment |=
+            i == 0
+                || Character.isWhitespace(text[i - 1])
+                || text[i - 1] == '{'
+                || text[i - 1] == '}';
+      } else if (!quoted && !comment && (next == '{' || next == '}')) {
+        // The brace of ${NAME} must not part a statement from a block that opens in the next line.
+        variable = next == '{' ? i > 0 && text[i - 1] == '$' : variable;
+        closes |= next == '}' && !variable;
+        variable &= next == '{';
+        open = Math.max(0, open + (next == '{' ? 1 : -1));
       }
     }
+    sections.add(new String(text, start, text.length - start, StandardCharsets.UTF_8));
     return sections;
   }
 

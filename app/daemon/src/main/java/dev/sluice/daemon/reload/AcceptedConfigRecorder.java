@@ -203,6 +203,10 @@ final class AcceptedConfigRecorder {
   /** Returns the files of the last rollout that only other directors include. */
   private List<FileText> others(Accepted accepted) {
     List<String> rolledOut = accepted.note.rolledOut();
+    // Without a rollout, there are none, and the newest revision need not be read.
+    if (!Files.exists(store.rolloutFile())) {
+      return List.of();
+    }
     List<FileText> known =
         rolledOut == null
             ? store.currentOthers()

@@ -61,4 +61,13 @@ class ConfigEditTest {
         .contains("$PW=")
         .doesNotContain("hunter");
   }
+
+  @Test
+  void anEditIsPlacedAmongBlocksThatAreSkipped() {
+    String blocks = "a {;x \"}\";# };};b ${V};{;%s;};c {;z;}";
+    assertThat(
+            ConfigEdit.describe(
+                ConfigEdit.between(file(blocks.formatted("y")), file(blocks.formatted("y;z")))))
+        .isEqualTo("added 'z' to b ${V}");
+  }
 }
