@@ -12,6 +12,7 @@ import dev.sluice.linux.FileError;
 import dev.sluice.linux.LimitedFile;
 import dev.sluice.linux.thread.BackgroundPoll;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
