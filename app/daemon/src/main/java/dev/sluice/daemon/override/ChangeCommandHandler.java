@@ -3,15 +3,25 @@ package dev.sluice.daemon.override;
 import dev.sluice.api.override.ServiceChange;
 import dev.sluice.api.override.ServiceChanges;
 import dev.sluice.api.override.ServiceChangesAnswer;
+import dev.sluice.api.override.ServiceOverride;
+import dev.sluice.config.ParsedServiceBlock;
+import dev.sluice.config.model.service.ServiceMemory;
 import dev.sluice.daemon.loop.CoreThread;
 import dev.sluice.daemon.loop.DirectorLoop;
+import dev.sluice.director.DirectorView;
+import dev.sluice.director.override.RuntimeOverrides;
+import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.DirectorEffect;
 import dev.sluice.director.port.DirectorInput;
+import dev.sluice.linux.HeapLimit;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /**
  * Passes commands that change services at runtime, such as a drain or a new weight, to the
@@ -69,8 +79,25 @@ public final class ChangeCommandHandler {
           CoreThread.CHANGE_TIMEOUT_MILLIS,
           () -> {
             // A command that has timed out in the queue must not run later.
-            if (pendingCommands.containsKey(command.commandId())) {
+            if (!pendingCommands.containsKey(command.commandId())) {
+              return;
+            }
+            DirectorView view = director.view();
+            if (command.blocks().isEmpty()
+                || fits(command.blocks(), view.plan(), view.overrides(), HeapLimit.OF_PROCESS)) {
               director.process(command);
+            } else {
+              String reason =
+                  "the added services would not fit into %s: remove some, or raise the memory limit"
+                      .formatted(HeapLimit.OF_PROCESS.describe());
+              outcome.complete(
+                  new ServiceChangesAnswer(
+                      view.generation(),
+                      command.request().dryRun(),
+                      reason,
+                      false,
+                      List.of(),
+                      null));
             }
           });
       ServiceChangesAnswer response = CoreThread.await(outcome, CoreThread.CHANGE_TIMEOUT_MILLIS);
@@ -80,6 +107,30 @@ public final class ChangeCommandHandler {
     } finally {
       pendingCommands.remove(command.commandId());
     }
+  }
+
+  /** Returns whether these blocks fit beside the running services and the stored blocks. */
+  static boolean fits(
+      Map<String, ParsedServiceBlock> blocks,
+      ServicePlan plan,
+      RuntimeOverrides overrides,
+      HeapLimit heap) {
+    // The text of a block is stored, shared with the peers, and listed in the status.
+    long text =
+        Stream.concat(
+                blocks.keySet().stream(), overrides.all().stream().map(ServiceOverride::block))
+            .filter(Objects::nonNull)
+            .mapToLong(String::length)
+            .sum();
+    long services =
+        blocks.values().stream()
+            .flatMap(block ->
+                block instanceof ParsedServiceBlock.Accepted ok
+                    ? Stream.of(ok.service())
+                    : Stream.empty())
+            .mapToLong(ServiceMemory::of)
+            .sum();
+    return text <= heap.inputBytes() && plan.heapBytes() + services <= heap.serviceBytes();
   }
 
   /** Delivers the director's response to the thread that is waiting for it. */

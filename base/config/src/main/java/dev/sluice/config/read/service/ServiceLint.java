@@ -293,10 +293,6 @@ public final class ServiceLint {
                 && http.connection().port() == real.port());
   }
 
-  /**
-   * Warns about a real server with the service's own address and port, and about a UDP service
-   * whose servers are checked by HTTP.
-   */
   private @Nullable TextSpan locate(VirtualServer server, Map<String, TextSpan> cache) {
     if (cache.isEmpty()) {
       config.virtualServers.forEach(b -> cache.putIfAbsent(b.label(), b.at));
@@ -304,6 +300,10 @@ public final class ServiceLint {
     return cache.get(server.key().toString());
   }
 
+  /**
+   * Warns about a real server with the service's own address and port, and about a UDP service
+   * whose servers are checked by HTTP.
+   */
   private void checkLoopsAndProtocols() {
     Map<String, TextSpan> locations = new HashMap<>();
     for (VirtualServer server : configuration.virtualServers()) {
