@@ -30,7 +30,7 @@ export function useAnswer(path, { key } = {}) {
   const version = `${overview.value?.started_at} ${overview.value?.generation}`;
   const retries = useRef(/** @type {string | undefined} */ (undefined));
   if (key === undefined || current.error?.definite === false) retries.current = overview.value?.at;
-  const failure = current.answer || current.error?.status === 0 ? current.error?.message : undefined;
+  const failure = current.error?.definite === false ? current.error.message : undefined;
   useEffect(() => (failure ? doubt(failure) : undefined), [failure]);
   useEffect(() => {
     if (!path) return;

@@ -26,10 +26,10 @@ import { leaving } from "./session.js";
  *
  * @typedef {{
  *   proposal: Proposal, options: Options, stage: Stage, words: Sentence[], preview?: Preview, conflict?: string,
- *   sent?: {key: string, to?: string}, hidden?: boolean
+ *   daemon?: string, key?: string, hidden?: boolean
  * }} Order
- * conflict: why the preview has replaced the one that was confirmed; sent: the key under which the daemon keeps its
- *     answer, and when that daemon has started; hidden: the dialog was closed while sending
+ * conflict: why the preview has replaced the one that was confirmed; daemon: the start time of the daemon that gave
+ *     the preview; key: under which it keeps its answer; hidden: the dialog was closed before the result was known
  *
  * @typedef {import("./fetch.js").Refused} Refused
  */
@@ -50,7 +50,7 @@ export function propose(proposal) {
  */
 export async function showPreview(proposal, options, conflict) {
   /** @type {Order} */
-  const asking = { proposal, options, conflict, stage: "asking", words: [] };
+  const asking = { proposal, options, conflict, daemon: overview.value?.started_at, stage: "asking", words: [] };
   if (proposal.weight !== undefined && options.weight === undefined) {
     order.value = { ...asking, stage: "invalid", words: [{ error: "Enter a whole number, 0 or higher." }] };
     return;
@@ -72,8 +72,13 @@ export async function showPreview(proposal, options, conflict) {
 export function confirm() {
   const now = order.value;
   if (!now?.preview || (now.stage !== "ready" && now.stage !== "missing")) return;
-  const sent = now.sent ?? { key: crypto.getRandomValues(new Uint32Array(4)).join("-"), to: overview.value?.started_at };
-  order.value = { ...now, sent, conflict: undefined, stage: "sending" };
+  // Generations begin at 1 again after a restart, so the new daemon might accept the old preview.
+  if (now.daemon !== overview.value?.started_at) {
+    if (now.stage === "ready") void showPreview(now.proposal, now.options, "the daemon has restarted since the preview");
+    return;
+  }
+  const key = now.key ?? crypto.getRandomValues(new Uint32Array(4)).join("-");
+  order.value = { ...now, key, conflict: undefined, stage: "sending" };
   void request(order.value, false);
 }
 
@@ -83,8 +88,8 @@ let findingOut = false;
 async function findOut() {
   const now = order.value;
   if (findingOut || (now?.stage !== "unknown" && now?.stage !== "missing")) return;
-  if (now.sent?.to !== overview.value?.started_at) {
-    order.value = { ...now, stage: "unconfirmed", words: [{ warning: "The answer was lost, and the daemon has restarted since." }] };
+  if (now.daemon !== overview.value?.started_at) {
+    order.value = { ...now, hidden: false, stage: "unconfirmed", words: [{ warning: "The answer was lost, and the daemon has restarted since." }] };
     return;
   }
   findingOut = true;
@@ -98,9 +103,9 @@ async function findOut() {
  * @param {boolean} replay only fetch the answer to the earlier request
  */
 async function request(now, replay) {
-  const { proposal, options, preview, sent } = now;
-  if (!preview || !sent) return;
-  const headers = { "Idempotency-Key": sent.key, ...(replay && { "Replay-Only": "1" }) };
+  const { proposal, options, preview, key } = now;
+  if (!preview || !key) return;
+  const headers = { "Idempotency-Key": key, ...(replay && { "Replay-Only": "1" }) };
   /** @type {Pick<Order, "stage" | "words"> | {conflict: string}} */
   let result;
   try {
@@ -109,9 +114,9 @@ async function request(now, replay) {
     result = ofFailure(/** @type {Refused} */ (error), preview, replay);
   }
   // Somebody has closed the dialog, signed out, or sent the order again.
-  if (replay ? order.value !== now : order.value?.sent !== sent) return;
+  if (replay ? order.value !== now : order.value?.key !== key) return;
   if ("conflict" in result) void showPreview(proposal, options, result.conflict);
-  else order.value = { ...now, ...result };
+  else order.value = { ...now, ...result, hidden: now.hidden && result.stage === "unknown" };
   if (replay && (order.value?.stage === "unknown" || order.value?.stage === "missing")) return;
   orders.value++;
   void look();
@@ -125,17 +130,18 @@ async function request(now, replay) {
  */
 function ofFailure({ status, definite, code, message }, preview, replay) {
   const words = [{ warning: message }];
-  if (code === "generation_conflict") return { conflict: message };
+  if (code === "generation_conflict") return { conflict: "the files or the active configuration have changed since the preview" };
   if (code === "incomplete") return { stage: "done", words };
-  if (replay && status === 404) return { stage: "missing", words: preview.words };
+  // With a code, 404 is the stored answer of an order whose object was gone.
+  if (replay && status === 404 && !code) return { stage: "missing", words: preview.words };
   if (status === 0 || (replay && (status === 401 || status === 403))) return { stage: "unknown", words };
-  return definite && status !== 422 ? { stage: "failed", words: [{ error: message }] } : { stage: "unconfirmed", words };
+  return definite && status !== 410 && status !== 422 ? { stage: "failed", words: [{ error: message }] } : { stage: "unconfirmed", words };
 }
 
-/** Closes the dialog. It comes back with the result of a request that is under way. */
+/** Closes the dialog. It comes back with a result that is not known yet. */
 export function close() {
   const now = order.value;
-  order.value = now?.stage === "sending" ? { ...now, hidden: true } : null;
+  order.value = now?.stage === "sending" || now?.stage === "unknown" ? { ...now, hidden: true } : null;
 }
 
 effect(() => {

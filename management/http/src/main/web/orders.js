@@ -96,6 +96,8 @@ export function switchOver(instance, back) {
     command: () => `sluice switchover ${quoted(instance)}${back ? " --back" : ""}`,
     scope: () => [`This ${back ? "undrains" : "drains"} the instance only on ${present().name}. It changes no director's configuration.`],
     preview: async () => {
+      // The answer of a switchover has no generation, and that of the overview may be seconds old.
+      const { generation } = await ask("/api/v1/status");
       /** @type {import("./api").SwitchoverAnswer} */
       const plan = await dryRun(route, body);
       const moved = plan.instances.join(", ");
@@ -107,7 +109,7 @@ export function switchOver(instance, back) {
           ...remarks(plan),
         ],
         route,
-        body,
+        body: { ...body, generation },
         result: (/** @type {import("./api").SwitchoverAnswer} */ answer) => {
           const took = answer.took_ms == null ? "" : ` after ${Math.round(answer.took_ms)} ms`;
           const result = back ? "This director may preempt again." : `${nameAt(present(), answer.master)} is MASTER${took}.`;
@@ -127,7 +129,10 @@ export function reload() {
     preview: async () => {
       /** @type {import("./api").DiffAnswer} */
       const diff = await ask("/api/v1/diff");
-      return { words: ofDiff(diff), route: "/api/v1/reload", body: { basis: diff.basis }, result: ofReload };
+      const route = "/api/v1/reload";
+      // Only the dry run also asks the other directors, which can be a reason to refuse the file.
+      const refusal = diff.refused ?? (await dryRun(route, {}).then(() => null, (error) => (error.status === 409 ? error.message : Promise.reject(error))));
+      return { words: ofDiff({ ...diff, refused: refusal }), route, body: { basis: diff.basis }, result: ofReload };
     },
   });
 }

@@ -125,6 +125,37 @@ await cases(
       assert.equal(await weight(), 5);
     },
 
+    async "a dialog that is closed while the result is unknown returns with it"(page, context) {
+      await beginWeight(page, 8);
+      await intercept(page, async (route) => {
+        await deliver(route);
+        await context.setOffline(true);
+        await route.abort();
+      });
+      await mainButton(page).click();
+      await isTitled(page, "Result unknown");
+      await page.keyboard.press("Escape");
+      await dialogOf(page).waitFor({ state: "detached" });
+      await context.setOffline(false);
+      await isTitled(page, "Done");
+    },
+
+    async "a switchover is not confirmed after the configuration has changed"(page) {
+      await act("ready");
+      await begin(page, INSTANCE, "Switch over");
+      await act("lb1 set server web1 weight 9");
+      await mainButton(page).click();
+      await shows(page, "Nothing was applied");
+      assert.equal((await api("status")).vrrp[0].state, "MASTER");
+    },
+
+    async "a reload is previewed as refused if only its dry run refuses it"(page) {
+      await page.route("**/reload", (route) => route.fulfill({ status: 409, json: { error: "lb2 is not ready" } }));
+      await begin(page, CONFIGURATION, "Reload");
+      await shows(page, "would refuse the file: lb2 is not ready");
+      assert.equal(await mainButton(page).innerText(), "Check again");
+    },
+
     async "a lost request is not mistaken for another change, and can be sent again"(page) {
       await beginWeight(page, 6);
       await intercept(page, (route) => act("lb1 set server web1 weight 60").then(() => route.abort()));

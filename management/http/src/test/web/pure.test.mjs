@@ -172,6 +172,11 @@ test("a filter's words must all be there", () => {
   assert.equal(filtered(all, "nothing", new Set(["192.0.2.10:80/tcp"])).length, 1);
 });
 
+test("a filter finds a service by what its row and its page show", () => {
+  const all = [service("192.0.2.10:80/tcp", { service_name: "shop", draining: 1, serving: "standby" }), service("192.0.2.11:80/tcp")];
+  for (const text of ["shop (192.0.2.10:80/tcp)", "drained", "maintenance", "not served here"]) assert.deepEqual(filtered(all, text), [all[0]], text);
+});
+
 test("addresses lead to the director that is master", () => {
   const here = director("lb1", [
     instance(51, "MASTER", ["192.0.2.10"], { name: "web" }),
@@ -282,13 +287,13 @@ test("a day is cut into its states, and what nobody knows stays open", () => {
 });
 
 test("only rows that are seen are in the document", () => {
-  const list = { count: 10_000, row: 40, spare: 5, opened: [] };
+  const list = { count: 10_000, row: 40, spare: 5, taller: [] };
   assert.deepEqual(windowOf({ ...list, from: 0, to: 800 }), { first: 0, last: 26, above: 0, below: 398_960 });
   const { first, last, above, below } = windowOf({
     ...list,
     from: 4000,
     to: 4800,
-    opened: [{ place: 10, height: 400 }],
+    taller: [{ place: 10, height: 400 }],
   });
   assert.deepEqual([first, last], [85, 116]);
   assert.equal(above, 85 * 40 + 400);

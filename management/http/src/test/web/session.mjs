@@ -99,6 +99,13 @@ await cases({
     await page.getByText("up to date").waitFor();
   },
 
+  async "a view that the daemon is too busy for claims nothing"(page) {
+    await page.route("**/status", (route) => route.fulfill({ status: 503, json: { error: "16 requests are in progress" } }));
+    await page.goto(`${HOME}#/configuration`);
+    await banner(page, "16 requests are in progress").waitFor();
+    assert.equal(await page.getByText("None.").count(), 0);
+  },
+
   async "a frozen daemon is noticed before any timeout, and the banner stays in sight"(page) {
     await page.setViewportSize({ width: 700, height: 400 });
     await page.goto(WEB1);
@@ -116,7 +123,6 @@ await cases({
       assert.equal(await page.evaluate(() => scrollY), 0);
       await page.evaluate(() => scrollTo(0, 500));
       assert.equal((await late.boundingBox())?.y, 0);
-      if (process.env.SHOTS) await page.screenshot({ path: `${process.env.SHOTS}/frozen.png` });
     } finally {
       await act("thaw");
     }
@@ -127,14 +133,20 @@ await cases({
     await page.goto(LIVE);
     await events(page).getByRole("listitem").first().waitFor();
     const other = await loseOrder(context);
+    const previewing = await context.newPage();
+    await previewing.goto(WEB1);
+    await previewing.getByRole("button", { name: "Maintenance" }).click();
+    await previewing.locator('dialog .main[aria-disabled="false"]').waitFor();
     await act("kill");
     await page.getByText("disconnected, retrying").waitFor();
     await act("start");
     await banner(page, "no longer signed in").waitFor();
-    if (process.env.SHOTS) await page.screenshot({ path: `${process.env.SHOTS}/restart.png` });
     await other.getByRole("heading", { name: "Not confirmed" }).waitFor();
     await enterToken(page, token);
     await events(page).getByText(/runs, pid/).nth(1).waitFor();
     await page.getByText("up to date").waitFor();
+    await previewing.getByText("up to date").waitFor();
+    await previewing.locator("dialog .main").click();
+    await previewing.getByText("the daemon has restarted since the preview").waitFor();
   },
 });

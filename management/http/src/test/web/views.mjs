@@ -56,13 +56,11 @@ await cases({
     for (const view of ["#/", "#/services?open=192.0.2.10:80/tcp", "#/live", "#/server/192.0.2.22%3A80"]) {
       await page.goto(HOME + view);
       await page.getByText(LONG_NAME).first().waitFor();
-      assert.deepEqual(await overflowing(page, "html, .tiles a, .opener"), [], view);
-      if (process.env.SHOTS) await page.screenshot({ path: `${process.env.SHOTS}/${view.replace(/\W/g, "").slice(0, 8)}_.png`, fullPage: true });
+      assert.deepEqual(await overflowing(page, "html, .tiles a, .opener, .row"), [], view);
     }
     await page.getByRole("button", { name: "Drain", exact: true }).click();
     await page.getByRole("combobox").selectOption("60");
     await page.locator('dialog .main[aria-disabled="false"]').waitFor();
-    if (process.env.SHOTS) await page.screenshot({ path: `${process.env.SHOTS}/dialog.png` });
     assert.deepEqual(await overflowing(page, "dialog, dialog .inside, dialog button"), []);
   },
 
@@ -88,5 +86,5 @@ await cases({
  * @param {string} selector
  */
 function overflowing(page, selector) {
-  return page.locator(selector).evaluateAll((all) => all.filter((one) => one.scrollWidth > one.clientWidth + 1 || (one.matches(".opener") && one.scrollHeight > one.clientHeight + 2)).map((one) => one.outerHTML.slice(0, 80)));
+  return page.locator(selector).evaluateAll((all) => all.filter((one) => one.scrollWidth > one.clientWidth + 1 || (one.matches(".opener, .row") && one.scrollHeight > one.clientHeight + 2)).map((one) => one.outerHTML.slice(0, 80)));
 }

@@ -41,7 +41,7 @@ function describe({ proposal, options, stage, words }) {
     case "sending":
       return { note: "The order was sent, and cannot be canceled. If you close this dialog, it returns with the result.", button: "Waiting …" };
     case "unknown":
-      return { heading: "Result unknown", note: `“${proposal.title}” may have been applied. This page is finding out.`, button: "Send again" };
+      return { heading: "Result unknown", note: `“${proposal.title}” may have been applied. This page is finding out. If you close this dialog, it returns with the result.`, button: "Send again" };
     case "missing":
       return { heading: "Not applied", note: "The order has not reached the daemon. It would do this:", button: "Send again", run: confirm };
     case "unconfirmed":
@@ -74,7 +74,7 @@ function Ask(now) {
       <div role="status">
         <${Words}
           words=${[
-            ...(conflict ? [{ warning: `Nothing was applied: ${conflict}` }, "This is the new preview:"] : []),
+            ...(conflict ? [{ warning: `Nothing was applied: ${conflict}.` }, "This is the new preview:"] : []),
             ...(note ? [note] : []),
             ...words,
             ...(previews || stage === "done" ? proposal.scope(options) : []),

@@ -1,7 +1,7 @@
 // Which services come first, and which a filter leaves.
 import { matcher } from "./filter.js";
-import { ofService, rank } from "./states.js";
-import { endpoint } from "./words.js";
+import { elsewhere, ofService, rank } from "./states.js";
+import { endpoint, labelled } from "./words.js";
 
 /** @typedef {import("../api").OverviewService} Service */
 /** @typedef {import("./rates.js").Rate} Rate */
@@ -58,8 +58,10 @@ export function filtered(services, filter, open = new Set(), servers = []) {
   return services.filter((service) => {
     if (open.has(service.name)) return true;
     const text =
-      `${service.service_name ?? ""} ${service.name} ${ofService(service).word} ${service.state} ${service.scheduler} ${service.mode}` +
-      (service.draining ? " draining" : "");
+      `${labelled(service.service_name, service.name)} ${ofService(service).word} ${service.state} ${service.scheduler} ${service.mode}` +
+      // The overview counts these states of servers together.
+      (service.draining ? " draining drained maintenance" : "") +
+      (elsewhere(service.serving) ? " not served here" : "");
     return matches([text, ...(byService.get(`${endpoint(service.vip, service.port)}/${service.protocol}`) ?? []).map((one) => one.label)].join(" "));
   });
 }

@@ -8,19 +8,22 @@
 /**
  * @param {{
  *   count: number, row: number, from: number, to: number, spare: number,
- *   opened: {place: number, height: number}[]
- * }} list row: a row's height; from, to: what is seen, from the list's top; opened: what opened rows
+ *   taller: {place: number, height: number}[]
+ * }} list row: a row's height; from, to: what is seen, from the list's top; taller: what higher rows
  *     add, by place, ascending
  * @returns {Window}
  */
-export function windowOf({ count, row, from, to, spare, opened }) {
+export function windowOf({ count, row, from, to, spare, taller }) {
   const top = (/** @type {number} */ place) =>
-    place * row + opened.reduce((sum, one) => sum + (one.place < place ? one.height : 0), 0);
+    place * row + taller.reduce((sum, one) => sum + (one.place < place ? one.height : 0), 0);
   const at = (/** @type {number} */ y) => {
-    // The guess is never too high: opened rows only push others down.
-    let place = Math.max(0, Math.min(count, Math.floor(y / row)));
-    while (place > 0 && top(place) > y) place--;
-    return place;
+    let added = 0;
+    for (const { place, height } of taller) {
+      if (y < place * row + added) break;
+      if (y < (place + 1) * row + added + height) return place;
+      added += height;
+    }
+    return Math.max(0, Math.min(count, Math.floor((y - added) / row)));
   };
   const first = Math.max(0, at(from) - spare);
   const last = Math.min(count, at(to) + 1 + spare);

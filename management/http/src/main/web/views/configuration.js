@@ -2,7 +2,7 @@
 import { useEffect } from "preact/hooks";
 import { useAnswer } from "../answers.js";
 import { daemonNow, overview } from "../daemon.js";
-import { events, startEvents } from "../events.js";
+import { events, hears, startEvents } from "../events.js";
 import { html } from "../html.js";
 import { reload, reset, rollBack } from "../orders.js";
 import { Copy } from "../parts/copy.js";
@@ -53,7 +53,7 @@ export function Configuration() {
           </dl>
           ${faults.length > 0 && html`<ul class="signs">${faults.map((problem) => html`<${Fault} problem=${problem} />`)}</ul>`}
         </section>
-        <${Overrides} overrides=${status?.overrides ?? []} />
+        ${status && html`<${Overrides} overrides=${status.overrides ?? []} />`}
         ${mayRead.value && html`<${Drift} /><${Difference} /><${Past} />`}
       </div>
       ${mayRead.value ? html`<${Source} />` : html`<${Locked} what="the configuration, drift, and who changed what" />`}
@@ -136,7 +136,7 @@ function Past() {
   return html`<section aria-labelledby="past">
     <h2 id="past">Who changed what</h2>
     <${Disconnected} />
-    ${all.length === 0 && html`<p class="quiet">No changes are recorded.</p>`}
+    ${hears.value && all.length === 0 && html`<p class="quiet">No changes are recorded.</p>`}
     <${Timeline} events=${all} />
   </section>`;
 }

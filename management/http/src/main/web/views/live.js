@@ -1,7 +1,7 @@
 // What happens now: traffic, events, connections.
 import { useEffect, useMemo } from "preact/hooks";
 import { useAnswer } from "../answers.js";
-import { events, missed, startEvents } from "../events.js";
+import { events, hears, missed, startEvents } from "../events.js";
 import { html } from "../html.js";
 import { Chart } from "../parts/chart.js";
 import { call, Copy } from "../parts/copy.js";
@@ -49,7 +49,7 @@ function Events() {
       <${Disconnected} />
     </div>
     ${missed.value > 0 && html`<p class="quiet">${count(missed.value, "older event")} can only be found in the log.</p>`}
-    ${shown.length === 0 && html`<p class="quiet">${filter ? "No event matches." : "No events yet."}</p>`}
+    ${hears.value && shown.length === 0 && html`<p class="quiet">${filter ? "No event matches." : "No events yet."}</p>`}
     <div class="scroll" tabindex="0" role="region" aria-label="The events">
       <${Timeline} events=${shown} />
     </div>

@@ -1,5 +1,5 @@
 // All services in one dense list: what is wrong first, then the busiest.
-import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { useAnswer } from "../answers.js";
 import { daemonNow, overview, serviceRates } from "../daemon.js";
 import { html } from "../html.js";
@@ -105,7 +105,7 @@ function Counts({ services }) {
 /** @param {{list: Service[], open: Set<string>, toggle: (name: string) => void}} props */
 function List({ list, open, toggle }) {
   const body = useRef(/** @type {HTMLElement | null} */ (null));
-  const heights = useRef(/** @type {Map<string, number>} */ (new Map()));
+  const extras = useRef(/** @type {Map<string, number>} */ (new Map()));
   const [seen, setSeen] = useState({ from: 0, to: 1200, row: 40 });
   const [, setMeasured] = useState(0);
   useLayoutEffect(() => {
@@ -128,17 +128,18 @@ function List({ list, open, toggle }) {
       removeEventListener("resize", look);
     };
   }, [list.length]);
-  const opened = [];
-  if (open.size) {
-    for (let i = 0; i < list.length; i++) {
-      const name = list[i].name;
-      if (open.has(name)) opened.push({ place: i, height: heights.current.get(name) ?? 160 });
-    }
+  // An open row is higher than the others, and on a phone so is one with a long name.
+  const keyOf = (/** @type {string} */ name) => `${open.has(name)} ${name}`;
+  const taller = [];
+  for (let i = 0; i < list.length && (open.size || extras.current.size); i++) {
+    const height = extras.current.get(keyOf(list[i].name)) ?? (open.has(list[i].name) ? 160 : 0);
+    if (height) taller.push({ place: i, height });
   }
-  const { first, last, above, below } = windowOf({ count: list.length, ...seen, spare: SPARE, opened });
+  const { first, last, above, below } = windowOf({ count: list.length, ...seen, spare: SPARE, taller });
   const measured = (/** @type {string} */ name, /** @type {number} */ height) => {
-    if (heights.current.get(name) === height) return;
-    heights.current.set(name, height);
+    const extra = Math.max(0, Math.round(height - seen.row));
+    if ((extras.current.get(keyOf(name)) ?? 0) === extra) return;
+    extras.current.set(keyOf(name), extra);
     setMeasured((n) => n + 1);
   };
   return html`<div class="list" role="table" aria-labelledby="services" aria-rowcount=${list.length + 1}>
@@ -162,14 +163,9 @@ function List({ list, open, toggle }) {
         .slice(first, last)
         .map(
           (service, i) =>
-            html`<${Row}
-              key=${service.name}
-              service=${service}
-              index=${first + i + 2}
-              isOpen=${open.has(service.name)}
-              toggle=${toggle}
-              measured=${measured}
-            />`,
+            html`<${Measured} key=${service.name} report=${(/** @type {number} */ height) => measured(service.name, height)}>
+              <${Row} service=${service} index=${first + i + 2} isOpen=${open.has(service.name)} toggle=${toggle} />
+            <//>`,
         )}
     </div>
   </div>`;
@@ -190,13 +186,8 @@ function walk(event) {
   next.focus();
 }
 
-/**
- * @param {{
- *   service: Service, index: number, isOpen: boolean, toggle: (name: string) => void,
- *   measured: (name: string, height: number) => void
- * }} props
- */
-function Row({ service, index, isOpen, toggle, measured }) {
+/** @param {{service: Service, index: number, isOpen: boolean, toggle: (name: string) => void}} props */
+function Row({ service, index, isOpen, toggle }) {
   const state = ofService(service);
   const other = elsewhere(service.serving);
   const { clients } = service;
@@ -233,20 +224,18 @@ function Row({ service, index, isOpen, toggle, measured }) {
       <span role="cell" class=${`number wide ${rate?.drops ? "dropping" : "quiet"}`} title=${`${whole(service.dropped)} packets in total`}>${short(rate?.drops)}</span>
       <span role="cell" class="number quiet" title=${service.since ?? ""}>${service.since && `${ago(service.since, daemonNow.value)} ago`}</span>
     </div>
-    ${isOpen && html`<${Opened} name=${service.name} measured=${measured} />`}`;
+    ${isOpen && html`<div role="row" class="opened"><div role="cell" aria-colspan="11"><${ServerTable} name=${service.name} /></div></div>`}`;
 }
 
-/** @param {{name: string, measured: (name: string, height: number) => void}} props */
-function Opened({ name, measured }) {
+/** @param {{report: (height: number) => void, children?: unknown}} props */
+function Measured({ report, children }) {
   const room = useRef(/** @type {HTMLElement | null} */ (null));
-  useEffect(() => {
-    const element = room.current;
-    if (!element) return;
-    const watch = new ResizeObserver(() => measured(name, element.offsetHeight));
-    watch.observe(element);
+  const newest = useRef(report);
+  newest.current = report;
+  useLayoutEffect(() => {
+    const watch = new ResizeObserver(([{ contentRect }]) => newest.current(contentRect.height));
+    if (room.current) watch.observe(room.current);
     return () => watch.disconnect();
-  }, [name]);
-  return html`<div role="row" class="opened" ref=${room}>
-    <div role="cell" aria-colspan="11"><${ServerTable} name=${name} /></div>
-  </div>`;
+  }, []);
+  return html`<div role="none" ref=${room}>${children}</div>`;
 }

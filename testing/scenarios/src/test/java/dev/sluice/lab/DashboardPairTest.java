@@ -32,7 +32,7 @@ class DashboardPairTest {
   private static final String FILE =
       """
       cluster {
-        key %s
+        key KEY_FILE
         director lb1 192.0.2.11
         director lb2 192.0.2.12
       }
@@ -59,7 +59,7 @@ class DashboardPairTest {
         }
       }
       virtual_server 192.0.2.10 81 {
-        name payments_gateway_production_frankfurt
+        name payments_gateway_production_frankfurt_availability_zone_b_blue_canary_deployment
         lb_kind DR
         real_server 192.0.2.23 81 { }
         real_server 192.0.2.24 81 { }
@@ -77,7 +77,7 @@ class DashboardPairTest {
     HeldConnections.serve(pair.server("web3", "192.0.2.23"), 81, 1);
     HeldConnections.serve(pair.server("web4", "192.0.2.24"), 81, 1);
     SyncKey.writeTo(pair.key);
-    pair.configure(_ -> FILE.formatted(pair.key));
+    pair.configure(_ -> FILE.replace("KEY_FILE", pair.key.toString()));
     pair.start();
     HeldConnections.hold(pair.client, "192.0.2.10", 80, 1, 4);
     pair.a.host().threads("control").listen(CONTROL_PORT, this::act);

@@ -228,11 +228,11 @@ public final class ApiRequestHandler {
     }
     return forbidden != null || token == null
         ? forbidden
-        : executeCommand(exchange, url, token.name(), response);
+        : executeCommand(exchange, url, token, response);
   }
 
   private @Nullable HttpError executeCommand(
-      HttpExchange exchange, RouteMatch url, String by, HttpResponseWriter response)
+      HttpExchange exchange, RouteMatch url, Token token, HttpResponseWriter response)
       throws IOException {
     byte[] body = exchange.getRequestBody().readNBytes(MAX_BODY_BYTES + 1);
     if (body.length > MAX_BODY_BYTES) {
@@ -253,7 +253,7 @@ public final class ApiRequestHandler {
               url,
               new String(body, StandardCharsets.UTF_8),
               number == null ? null : Long.valueOf(number),
-              by);
+              token.name());
     } catch (IllegalArgumentException e) {
       return new HttpError(400, String.valueOf(e.getMessage()));
     }
@@ -264,10 +264,11 @@ public final class ApiRequestHandler {
     LOG.log(
         System.Logger.Level.INFO,
         "the token {0} requests {1} over HTTP{2}",
-        by,
+        token.name(),
         exchange.getRequestURI().getPath(),
         dryRun ? " (dry run)" : isReplay ? " (only the earlier answer)" : "");
-    return receipts.execute(command, exchange.getRequestHeaders(), responder, response);
+    var order = new CommandReceipts.Order(token, command, body.length);
+    return receipts.execute(order, exchange.getRequestHeaders(), responder, response);
   }
 
   /**

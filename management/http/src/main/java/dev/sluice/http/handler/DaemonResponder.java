@@ -39,6 +39,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
@@ -87,7 +88,7 @@ record DaemonResponder(DaemonApi daemon) {
       return stale
           ? new HttpError(
               PRECONDITION_FAILED, new Failure(change.refusal(), Failure.Code.GENERATION_CONFLICT))
-          : new HttpError(CONFLICT, change.refusal());
+          : new HttpError(CONFLICT, withNewErrors(change.refusal(), change));
     }
     if (result.value() instanceof ChangeAnswer change && change.shortfall() != null) {
       return new HttpError(CONFLICT, new Failure(change.shortfall(), Failure.Code.INCOMPLETE));
@@ -100,6 +101,15 @@ record DaemonResponder(DaemonApi daemon) {
       case Failure typo when typo.isUnknownInstance() -> new HttpError(CONFLICT, typo);
       case null, default -> failure(result);
     };
+  }
+
+  /** An error response has no other field in which a reload could list its new errors. */
+  private static String withNewErrors(String reason, ChangeAnswer change) {
+    List<String> errors = change instanceof ReloadAnswer reload ? reload.newErrors() : List.of();
+    return errors.stream()
+        .filter(error -> !reason.contains(error))
+        .map(error -> "; new error: " + error)
+        .collect(Collectors.joining("", reason, ""));
   }
 
   @Nullable HttpError await(ServerWait request, HttpResponseWriter response) throws IOException {

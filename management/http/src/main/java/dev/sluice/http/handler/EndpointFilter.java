@@ -28,7 +28,7 @@ record EndpointFilter(
           """
           (?: (?<v4>\\d+(?:\\.\\d+){3}) | \\[(?<bracketed>[\\p{XDigit}.]*:[\\p{XDigit}:.]+)]
             | (?<v6>\\p{XDigit}*:\\p{XDigit}*:[\\p{XDigit}:.]*) )
-          (?: /(?<bits>\\d{1,3}) | :(?<port>\\d{1,5}) (?:/(?<protocol>tcp|udp|sctp))? )?
+          (?: /(?<bits>\\d{1,3}) | :(?<port>\\d{1,5}) (?:[/\\s](?<protocol>tcp|udp|sctp))? )?
           """,
           Pattern.COMMENTS | Pattern.CASE_INSENSITIVE);
 

@@ -23,6 +23,7 @@ class EndpointFilterTest {
                 "192.0.2.21",
                 "192.0.2.21:80",
                 "192.0.2.21:80/tcp",
+                "192.0.2.21:80 tcp",
                 "192.0.2.16/29",
                 "web1 (192.0.2.21:80)"))
         .allMatch(text -> filter(text).matches("web1", "192.0.2.21", 80, "TCP"));

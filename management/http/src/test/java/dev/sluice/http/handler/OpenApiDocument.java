@@ -70,7 +70,7 @@ final class OpenApiDocument {
                     "scheme",
                     "bearer",
                     "description",
-                    "Made by 'sluice token create NAME'. On loopback only connections, which, events, trace, configuration and diff need one, and with --admin all that changes things."))));
+                    "Made by 'sluice token create NAME'. Changes need one that was made with --admin."))));
   }
 
   private void describe(Operation operation, HttpRoute route) {
@@ -94,7 +94,19 @@ final class OpenApiDocument {
                   "header",
                   "the ETag of a status: if another generation is active, nothing changes",
                   "string"))
-          .errors("400", "403", "409", "412");
+          .parameter(
+              parameter(
+                  "Idempotency-Key",
+                  "header",
+                  "up to 100 visible ASCII characters: a repeated request gets the first answer, and is not executed again; 422 if the key was used for another request or token",
+                  "string"))
+          .parameter(
+              parameter(
+                  "Replay-Only",
+                  "header",
+                  "1: never execute the request, only return the answer for its Idempotency-Key; 404 if that has not arrived, 410 if it may have been forgotten",
+                  "string"))
+          .errors("400", "403", "404", "409", "410", "412", "422");
     }
     if (route.body() != null) {
       entry.body(schema(route.body()));
