@@ -31,6 +31,7 @@ export function changeServer(operation, { service, real, label, connections }) {
     ({ seconds, remaining }) =>
       `sluice ${operation} real ${quoted(real)} --service ${quoted(service)}` +
       (seconds ? ` --deadline ${seconds}s --then ${remaining}` : ""),
+    // biome-ignore lint/suspicious/noThenProperty: the API names this field, and its value is no function
     ({ seconds, remaining }) => (seconds ? { operation, service, real, deadline_seconds: seconds, then: remaining } : { operation, service, real }),
   );
 }
