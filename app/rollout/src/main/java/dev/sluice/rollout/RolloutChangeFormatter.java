@@ -27,6 +27,9 @@ final class RolloutChangeFormatter {
     for (String file : director.offered().replaced()) {
       if (director.preview().strays().contains(file)) {
         changes.add(director.path(file) + " removed");
+      } else if (director.state().running().checksums().containsKey(file)
+          && !director.preview().files().contains(file)) {
+        changes.add(director.path(file) + " is no longer included");
       } else if (effects.restricted().contains(file)) {
         changes.add(director.path(file) + " gets stricter permissions, like your file");
       } else if (!file.equals(FileText.MAIN) || changes.isEmpty()) {

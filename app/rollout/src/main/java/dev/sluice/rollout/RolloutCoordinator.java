@@ -137,7 +137,8 @@ public final class RolloutCoordinator {
   private void namePreviousConfiguration() {
     Map<Member, Step.State> states = new LinkedHashMap<>();
     all.forEach(director -> states.put(director.member(), director.state()));
-    for (RolloutParticipant director : all) {
+    for (RolloutParticipant director :
+        all.stream().filter(RolloutParticipant::hasChanges).toList()) {
       var files =
           goal.filesOf(director.member(), states)
               .map(set -> set.checksums().entrySet())

@@ -63,7 +63,9 @@ final class ServerListTable {
       if (line.hasAddress()) {
         return null;
       }
-      for (char separator : line.isEmpty() ? new char[0] : ",;\t|".toCharArray()) {
+      // A column of row numbers often has the title "#".
+      boolean comment = line.isEmpty() && !lines.get(i).matches("#[,;\t|].*");
+      for (char separator : comment ? new char[0] : ",;\t|".toCharArray()) {
         List<String> titles = titles(lines.get(i), separator);
         if (titles.stream()
             .map(ServerListTable::key)
@@ -139,10 +141,15 @@ final class ServerListTable {
       for (CsvRecord row : reader(separator).ofCsvRecord(text)) {
         line = headerLine + (int) row.getStartingLineNumber();
         List<String> cells = cells(row);
-        if (!cells.stream().allMatch(String::isEmpty)
-            && !COMMENT.matcher(cells.getFirst()).matches()
-            && !cells.equals(titles)) {
+        if (cells.stream().allMatch(String::isEmpty) || cells.equals(titles)) {
+          continue;
+        }
+        if (!COMMENT.matcher(cells.getFirst()).matches()) {
           servers.add(server(cells));
+        } else if (address > 0 && new ServerListLineParser(cell(cells, address)).hasAddress()) {
+          throw new ParseException(
+              "its first cell begins like a comment, so it is unclear whether the server is meant; remove that sign or the row",
+              0);
         }
       }
     } catch (ParseException e) {

@@ -127,7 +127,8 @@ class ApplyAllTest {
   /** The second configuration has the include "first", and the active one has "second". */
   private static void anEarlierConfigurationReturns(DirectorPair pair, Path edits, String ssh) {
     assertThat(run(pair.a, "history").orThrow())
-        .containsPattern("(?m)^5 \\* .* root +rollback: removed 'weight 2'");
+        .containsPattern(
+            "(?m)^5 \\* .* root +rollback to the previous configuration: removed 'weight 2'");
     assertThat(run(pair.a, "rollback", "2", "--dry-run").orThrow())
         .contains("192.0.2.22:80 removed", "afterwards, configuration 2 of");
     assertThat(run(pair.a, "rollback", "4").orThrow())

@@ -71,7 +71,7 @@ public final class ApplyCommand implements Subcommand {
         "NAME",
         "instead of FILE: fetch the active files from director NAME through ssh, and"
             + " apply them as --all does; use it on a director that has missed a change");
-    RolloutCall.declare(spec);
+    RolloutCall.declare(spec, /* hasLocalDryRun= */ false);
     RolloutCall.declareClientOptions(spec, RolloutCall.WITH_ALL);
     RolloutCall.declareFileOptions(spec, RolloutCall.WITH_ALL);
     spec.addOption(OptionSpec.builder("--agent").type(boolean.class).hidden(true).build());

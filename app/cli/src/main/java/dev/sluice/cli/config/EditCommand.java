@@ -24,7 +24,7 @@ public final class EditCommand implements Subcommand {
         "0..*",
         "the files to open instead of the main file, relative to the daemon's configuration folder; or the path of a kept edit");
     Declare.flag(spec, "--all", "has no effect, because all directors are changed anyway");
-    RolloutCall.declareSharedOptions(spec, "");
+    RolloutCall.declareSharedOptions(spec, "", /* hasLocalDryRun= */ false);
     RolloutCall.declareClientOptions(spec, "");
     RolloutCall.declareFileOptions(spec, "");
     Declare.flag(spec, "--force", "override the same safeguards as 'apply FILE --all --force'");

@@ -3,6 +3,7 @@ package dev.sluice.cli.config;
 import dev.sluice.api.ApiJson;
 import dev.sluice.api.ExitCode;
 import dev.sluice.api.command.CommandException;
+import dev.sluice.api.config.Candidate;
 import dev.sluice.api.config.HistoryAnswer;
 import dev.sluice.api.request.Request;
 import dev.sluice.api.rollout.RunningFiles;
@@ -128,6 +129,7 @@ public final class HistoryCommand implements Subcommand {
             : parent == null
                 ? "no earlier configuration is stored"
                 : "no setting of this director has changed";
-    return (revision.isRollback() ? "rollback: " : "") + changes;
+    String target = Candidate.isRollback(revision.source()) ? " to " + revision.source() : "";
+    return (revision.isRollback() ? "rollback" + target + ": " : "") + changes;
   }
 }

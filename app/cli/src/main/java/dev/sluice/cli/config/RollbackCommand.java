@@ -34,7 +34,7 @@ public final class RollbackCommand implements Subcommand {
         .footer(
             "The exit status is 3 if there is nothing to roll back to, or if the trial of"
                 + " --all has failed.");
-    RolloutCall.declare(spec);
+    RolloutCall.declare(spec, /* hasLocalDryRun= */ true);
     Declare.flag(spec, "--force", "override the same safeguards as 'apply FILE --force'");
     Declare.argument(
         spec,

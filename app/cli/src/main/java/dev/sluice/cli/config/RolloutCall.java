@@ -61,9 +61,9 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
   private static final Duration MAX_WATCH = Duration.ofHours(24);
 
   /** Declares {@code --all} and its options. */
-  public static void declare(CommandSpec spec) {
+  public static void declare(CommandSpec spec, boolean hasLocalDryRun) {
     Declare.flag(spec, "--all", "change every director of the cluster block, through ssh");
-    declareSharedOptions(spec, WITH_ALL);
+    declareSharedOptions(spec, WITH_ALL, hasLocalDryRun);
   }
 
   /**
@@ -71,7 +71,8 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
    *
    * @param condition {@link #WITH_ALL}, or nothing for a command that always changes all directors
    */
-  public static void declareSharedOptions(CommandSpec spec, String condition) {
+  public static void declareSharedOptions(
+      CommandSpec spec, String condition, boolean hasLocalDryRun) {
     declareLoginOptions(spec, condition);
     Declare.values(
         spec,
@@ -83,7 +84,7 @@ public record RolloutCall(ParseResult line, Subcommand.Context context) {
     Declare.flag(
         spec,
         "--dry-run",
-        (spec.name().endsWith("rollback") ? "" : condition)
+        (hasLocalDryRun ? "" : condition)
             + "only show each director's changes, the connections that would break,"
             + " the clients of removed services, and all refusals");
   }

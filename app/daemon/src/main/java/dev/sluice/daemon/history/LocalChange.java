@@ -138,13 +138,19 @@ public final class LocalChange {
           throw CommandException.failed(host.path(name) + " was edited meanwhile");
         }
       });
-      edits.forEach(host::keepEdit);
+      edits.stream().filter(name -> !removed.contains(name)).forEach(host::keepEdit);
       files.stream().filter(file -> Files.exists(host.path(file.name()))).forEach(host::restrict);
       replaced.forEach((file, old) -> {
         host.write(file);
         undo.add(() -> old.ifPresentOrElse(host::restore, () -> host.discard(file.name())));
       });
-      removed.forEach(host::setAside);
+      for (String name : removed) {
+        if (edits.contains(name)) {
+          host.moveEdit(name);
+        } else {
+          host.setAside(name);
+        }
+      }
     } catch (CommandException e) {
       copies.takeBack(() -> send(new Request.Rollback()));
       undo.forEach(Runnable::run);

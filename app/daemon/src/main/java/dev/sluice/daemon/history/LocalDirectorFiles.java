@@ -175,6 +175,11 @@ public class LocalDirectorFiles implements DirectorFiles {
     change(path(name), () -> files().keepEdit(name));
   }
 
+  /** Keeps an edit by renaming it, because a stray file may be a log that fills the disk. */
+  void moveEdit(String name) {
+    change(path(name), () -> AtomicFile.renameSynced(path(name), files().editCopy(name)));
+  }
+
   /** Returns where {@link #keepEdit} would put the file as it is now. */
   Path editCopy(String name) {
     return onDisk("read", path(name), () -> files().editCopy(name));

@@ -202,9 +202,11 @@ final class ReloadPreview {
     // make the daemon read an arbitrary file on this host.
     Path content = candidate.file(options.runtimeDir());
     Path includes = candidate.includes(options.runtimeDir());
+    // The text of a rollback has no other place than the daemon's file.
+    String name = Candidate.isRollback(candidate.name()) ? file.toString() : candidate.name();
     return candidate.rollsOut() || Files.isDirectory(includes)
-        ? source.successor(content, candidate.name(), file, includes)
-        : source.successor(content, candidate.name(), file);
+        ? source.successor(content, name, file, includes)
+        : source.successor(content, name, file);
   }
 
   /**

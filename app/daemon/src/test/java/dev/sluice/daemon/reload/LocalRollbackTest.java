@@ -20,6 +20,7 @@ import dev.sluice.daemon.history.LocalRollback;
 import dev.sluice.daemon.history.StagedFiles;
 import dev.sluice.linux.Addresses;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -152,6 +153,22 @@ class LocalRollbackTest {
     director.rollback(1L, false);
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(main)))
         .isEqualTo("rw-------");
+  }
+
+  @Test
+  void aHugeLogAmongTheIncludesIsMovedAwayWithoutBeingRead() throws Exception {
+    start("include conf.d/*\n" + FIRST);
+    Path log = main.resolveSibling("conf.d/debug.log");
+    try (var file = new RandomAccessFile(log.toFile(), "rw")) {
+      file.setLength(1L << 30);
+    }
+    Object inode = Files.getAttribute(log, "unix:ino");
+    assertThat(director.reload(false).isApplied()).isFalse();
+    assertThat(director.rollback(null, false).active())
+        .contains("stays active", ".debug.log.edit-");
+    assertThat(log.getParent().toFile().listFiles()).hasSize(1);
+    assertThat(Files.getAttribute(log.getParent().toFile().listFiles()[0].toPath(), "unix:ino"))
+        .isEqualTo(inode);
   }
 
   @Test

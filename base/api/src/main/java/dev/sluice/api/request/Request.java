@@ -355,7 +355,7 @@ public sealed interface Request {
     }
 
     static Reload read(RequestFields in) {
-      return new Reload(in.flag("force"), ChangeRequestParser.author(in), in.optionalName("basis"));
+      return new Reload(in.flag("force"), ChangeRequestParser.author(in), in.optionalText("basis"));
     }
   }
 
@@ -367,7 +367,7 @@ public sealed interface Request {
    */
   record Restore(@Nullable String by, @Nullable String basis) implements Order, Guardable {
     static Restore read(RequestFields in) {
-      return new Restore(ChangeRequestParser.author(in), in.optionalName("basis"));
+      return new Restore(ChangeRequestParser.author(in), in.optionalText("basis"));
     }
   }
 

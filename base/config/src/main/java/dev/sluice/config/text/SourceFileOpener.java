@@ -380,7 +380,8 @@ final class SourceFileOpener {
     if (strict) {
       reportFailure(true, code, pattern, message, "", remedy);
     } else {
-      String consequence = "a reload refuses the configuration, and a start skips the file";
+      String consequence =
+          "a reload refuses the configuration, and a start does not load this file";
       diagnostics.error(pattern.at(), code, message, consequence, remedy);
     }
   }

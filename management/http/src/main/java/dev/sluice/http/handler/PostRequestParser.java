@@ -81,7 +81,7 @@ final class PostRequestParser {
     if (inQuery != null && in.has("basis")) {
       throw in.error("'basis' is both in the query and in the body");
     }
-    return inQuery != null ? inQuery : in.optionalName("basis");
+    return inQuery != null ? inQuery : in.optionalText("basis");
   }
 
   private static DirectorOrder drain(RequestFields in, String by) {
