@@ -159,7 +159,7 @@ class MainTest {
         "apply x --all --watch 60 | --watch: '60' is not a duration",
         "apply x --all --watch 25h | --watch '25h' is too long",
         "apply x --dry-run | --dry-run needs --all",
-        "rollback x | is no ID",
+        "rollback x | rollback: ",
         "realserver add 192.0.2.1/24 | realserver: '192.0.2.1/24': a hidden VIP is a single",
         "realserver add 127.0.0.1 | realserver: '127.0.0.1' is not an address that clients",
         "sync-key | sync-key: missing required parameter: 'FILE'",

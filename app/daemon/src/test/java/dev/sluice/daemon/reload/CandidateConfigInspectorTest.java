@@ -53,7 +53,7 @@ class CandidateConfigInspectorTest {
         .containsExactly(
             new Inspection.Reference("bin/a.sh", true, false, false, false),
             new Inspection.Reference("ca.pem", true, false, false, false),
-            new Inspection.Reference("own.key", false, false, false, false),
+            new Inspection.Reference("own.key", false, false, false, true),
             new Inspection.Reference("own.pem", true, false, false, false));
     assertThat(inspect(next, next).references()).allMatch(Inspection.Reference::inUse);
   }

@@ -57,6 +57,9 @@ final class ServerDrainProgress {
   /** Whether the server is drained, but gets clients because the other servers have failed. */
   boolean servesAsLastResort;
 
+  /** Whether the server is in no pool any more, and only finishes its connections. */
+  boolean leaves;
+
   Admission admission = Admission.ABSENT;
   ClusterConnectionCount count = ClusterConnectionCount.UNCOUNTED;
 
@@ -138,7 +141,7 @@ final class ServerDrainProgress {
       boolean excluded,
       boolean tableRejected) {
     // The health of a drained server does not matter, and thousands of pools are slow to ask.
-    boolean isOut = config != null && config.admin() != null && !config.lastResort();
+    boolean isOut = !leaves && config != null && config.admin() != null && !config.lastResort();
     PoolStatus.Real state = isOut ? null : health.get();
     servesAsLastResort =
         admin() != null

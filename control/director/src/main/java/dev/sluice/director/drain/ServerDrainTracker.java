@@ -272,6 +272,7 @@ public final class ServerDrainTracker {
         ServerDrainProgress server =
             next.computeIfAbsent(
                 id, _ -> watched.containsKey(id) ? watched.get(id) : new ServerDrainProgress(id));
+        server.leaves = leavingServers.contains(id);
         server.configure(
             configs.computeIfAbsent(id.service(), this::configuredServers).get(id.server()));
       }

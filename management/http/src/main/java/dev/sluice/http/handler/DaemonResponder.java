@@ -107,7 +107,6 @@ record DaemonResponder(DaemonApi daemon) {
   private static String withNewErrors(String reason, ChangeAnswer change) {
     List<String> errors = change instanceof ReloadAnswer reload ? reload.newErrors() : List.of();
     return errors.stream()
-        .filter(error -> !reason.contains(error))
         .map(error -> "; new error: " + error)
         .collect(Collectors.joining("", reason, ""));
   }
