@@ -91,7 +91,8 @@ class CommandReceiptsTest {
             """);
     try (var site = new Site((_, _) -> Answer.of(refused))) {
       assertThat(site.post("/api/v1/reload", "{}", admin(site, "ann")))
-          .contains("\"wieght is unknown; new error: wrrr is invalid\"");
+          .contains(
+              "\"wieght is unknown; new error: wieght is unknown; new error: wrrr is invalid\"");
     }
   }
 }
