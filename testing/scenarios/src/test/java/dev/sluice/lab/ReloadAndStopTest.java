@@ -58,9 +58,14 @@ class ReloadAndStopTest {
     ExternalCommand.Result broken = director.runCommand("reload");
     assertThat(broken.status()).isEqualTo(1);
     assertThat(broken.out()).isEmpty();
-    assertThat(broken.err())
-        .has(phrases(director.configurationFile() + ":1", "generation 4 stays active"))
-        .hasLineCount(1);
+    assertThat(broken.err().lines())
+        .satisfiesExactly(
+            first -> assertThat(first).has(phrases("new error", "never closed")),
+            second -> assertThat(second).has(phrases("new error", "no virtual_router_id")),
+            verdict ->
+                assertThat(verdict)
+                    .has(
+                        phrases(director.configurationFile() + ":1", "generation 4 stays active")));
     assertThat(director.runCommand("reload", "--json").out()).contains("\"result\":\"refused\"");
     assertThat(director.runCommand("status").out()).contains("was refused at");
     assertThat(director.holds(VIP)).isTrue();
