@@ -25,6 +25,20 @@ jdk_places() {
 # Prints the version of the JDK or runtime in this folder, such as 25.0.2.
 java_version_in() { sed -n 's/^JAVA_VERSION="\(.*\)"$/\1/p' "$1/release"; }
 
+# Prints the day on which the JDK in this folder was released, such as 2026-01-20.
+java_date_in() { sed -n 's/^JAVA_VERSION_DATE="\(.*\)"$/\1/p' "$1/release"; }
+
+# explain_old_java VERSION DATE: prints why a package should not bundle this Java, or nothing if it is current.
+# OpenJDK publishes security fixes every quarter.
+explain_old_java() {
+  local max_days=100
+  if [ -z "$2" ]; then
+    echo "Java $1 does not state when it was released, so it may lack security fixes"
+  elif (($(date -ud "$2" +%s) < $(date -ud "$(date -u +%F) - $max_days days" +%s))); then
+    echo "Java $1 was released on $2, more than $max_days days ago, so it probably lacks security fixes"
+  fi
+}
+
 find_jdk() { locate_jdk || die "no JDK 25 found: run '$root/dev setup', or install one and set JAVA_HOME to it"; }
 
 java_on_path() {

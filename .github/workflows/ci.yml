@@ -27,24 +27,24 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: ${{ github.event_name == 'schedule' && 240 || 120 }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # The package's version and the choice of long tests depend on the history.
           fetch-depth: 0
           persist-credentials: false
 
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
           cache: maven
 
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
 
       # ./dev setup fetches Kubernetes and moto with it.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         if: matrix.task == 'tests'
 
       - name: Prepare the runner
@@ -82,7 +82,7 @@ jobs:
           sudo sluice demo -o json | tee .build/demo.json
         shell: bash # With this line, GitHub sets pipefail.
 
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
         with:
           name: ${{ matrix.task }}-${{ matrix.runner }}

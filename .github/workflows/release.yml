@@ -23,26 +23,26 @@ jobs:
       # The build loads the BPF programs before it packs them.
       options: --privileged
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
           persist-credentials: false
 
       # Unlike Debian's JDK, Temurin is built against an old glibc.
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: 25
           check-latest: true
 
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
 
       # This also fetches Maven 3.10.
       - run: ./dev release packages
 
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: sluice-${{ runner.arch }}
           path: .build/release/

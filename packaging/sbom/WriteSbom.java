@@ -46,7 +46,10 @@ final class WriteSbom {
     Set<String> modules = PackageFiles.modules(folder);
     writer.addJars(Path.of(arguments[2]), read(Path.of(arguments[3])), modules);
     writer.addDashboard(read(Path.of(arguments[4])));
-    writer.addJavaRuntime(arguments[6], arguments[7], arguments[8], modules);
+    ObjectNode java = writer.addJavaRuntime(arguments[6], arguments[7], arguments[8], modules);
+    if (!arguments[10].isEmpty()) {
+      property(java, "sluice:released-despite", arguments[10]);
+    }
     writer.addLibbpf(arguments[9]);
     writer.write(writer.header(arguments[5]));
   }
@@ -109,8 +112,8 @@ final class WriteSbom {
     }
   }
 
-  private void addJavaRuntime(String vendor, String build, String released, Set<String> modules)
-      throws IOException {
+  private ObjectNode addJavaRuntime(
+      String vendor, String build, String released, Set<String> modules) throws IOException {
     // Syft and Grype skip components of the type "platform", which would fit a runtime better.
     String purl = "pkg:generic/oracle/openjdk@" + encode(build);
     ObjectNode java = add("application", "openjdk", build, purl);
@@ -128,6 +131,7 @@ final class WriteSbom {
         addFile(java, location.toString(), file);
       }
     }
+    return java;
   }
 
   private void addLibbpf(String version) throws IOException {

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -98,6 +100,26 @@ class ReleaseTest extends SmallCheckout {
     shell("git tag -d v1.9.0; touch app/daemon/src/main/B.java");
     assertRefused("uncommitted changes", "commit");
     assertRefused("uncommitted changes", "packages");
+  }
+
+  @Test
+  void packagesTakeAnOldJavaOnlyIfTheBuilderAcceptsIt() throws Exception {
+    installEverything();
+    program("checkout/dev", "#!/bin/sh\necho \"builds despite '$SLUICE_OLD_JAVA'\" >&2; exit 1\n");
+    shell("git add .; " + COMMIT);
+    LocalDate today = LocalDate.now(ZoneOffset.UTC);
+
+    assertThat(packagesWithJavaOf(today.minusDays(99))).contains("builds despite ''");
+    LocalDate old = today.minusDays(101);
+    String objection = "Java 25.0.1 was released on " + old + ", more than 100 days ago";
+    assertThat(packagesWithJavaOf(old)).contains(objection, "--old-java").doesNotContain("builds");
+    assertThat(packagesWithJavaOf(old, "--old-java")).contains("builds despite '" + objection);
+  }
+
+  private String packagesWithJavaOf(LocalDate released, String... options) throws Exception {
+    write("jdk/release", "JAVA_VERSION=\"25.0.1\"\nJAVA_VERSION_DATE=\"" + released + "\"\n");
+    String command = "JAVA_HOME=%s/jdk tools/release packages %s";
+    return run("bash", "-c", command.formatted(folder, String.join(" ", options))).err();
   }
 
   private void assertRefused(String reason, String... step) throws Exception {
