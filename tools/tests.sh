@@ -113,7 +113,7 @@ run_shared() {
   wait $computing || failures+=("Maven itself, in stage computing: see $test_log")
 }
 
-# The long tests whose source has changed. They run after the others, so that those meet the same load in every run.
+# The long tests whose source or module has changed. They run after the others, so that those meet the same load in every run.
 run_changed_long_tests() {
   local test tests reports=$reports/long
   tests=$(tools/long-tests choose 2>.build/long-tests.log) || failures+=("tools/long-tests choose")

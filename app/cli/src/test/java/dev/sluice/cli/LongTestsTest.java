@@ -95,6 +95,21 @@ class LongTestsTest {
   }
 
   @Test
+  void theTestsOfAChangedModuleGetWhatTheChangedTestsLeave() throws Exception {
+    write("testing/long-times", "200 a/MixedTest#first\n200 b/OtherTest\n");
+    write("app/b/src/test/java/b/OtherTest.java", WHOLE);
+    write("app/c/src/test/java/c/UntouchedTest.java", WHOLE);
+    commit(21);
+    write("app/a/src/main/java/a/A.java", "");
+    write("app/d/src/main/java/d/WithoutTests.java", "");
+    assertThat(choose()).containsExactly("a/MixedTest#first", "a/MixedTest#second", "a/SlowTest");
+
+    write("app/b/src/test/java/b/OtherTest.java", WHOLE + "// changed\n");
+    writeTest("SlowTest", WHOLE + "// changed\n");
+    assertThat(choose()).containsExactly("a/SlowTest", "b/OtherTest", "a/MixedTest#second");
+  }
+
+  @Test
   void aTagInAnUnusualPlaceIsNotMissed() throws Exception {
     writeTest("FactoryTest", "  " + TAG + "\n  Stream<DynamicTest> made() {}\n  void quick() {}\n");
     writeTest("InnerTest", "  " + TAG + "\n  class Inner {\n    void slow() {}\n  }\n");
