@@ -9,8 +9,11 @@ import dev.sluice.director.override.RuntimeOverrides;
 import dev.sluice.director.plan.ServicePlan;
 import dev.sluice.director.port.DirectorInput;
 import dev.sluice.linux.HeapLimit;
+import dev.sluice.linux.testing.CappedJvm;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code add service} cannot fill the heap, with servers or with text. */
@@ -25,13 +28,19 @@ class AddedServiceLimitTest {
                         "virtual_server 192.0.2.10 80 {\\nlb_algo rr\\nlb_kind DR\\nprotocol TCP\\n",
                         "}"))
             + "\\n# a comment".repeat(comments);
-    String json = "{\"changes\":[{\"operation\":\"add\",\"block\":\"" + block + "\"}]}";
+    return fits(Stream.of(block), new HeapLimit(heapBytes));
+  }
+
+  private static boolean fits(Stream<String> blocks, HeapLimit heap) {
+    String json =
+        blocks
+            .map("{\"operation\":\"add\",\"block\":\"%s\"}"::formatted)
+            .collect(Collectors.joining(",", "{\"changes\":[", "]}"));
     var command =
         DirectorInput.ChangeRequested.parse(
             1, ChangeRequestParser.changes(RequestFields.parse(json)), () -> false);
     var empty = ServicePlan.of(EmptyConfiguration.get(), true, true);
-    return ChangeCommandHandler.fits(
-        command.blocks(), empty, RuntimeOverrides.NONE, new HeapLimit(heapBytes));
+    return ChangeCommandHandler.fits(command.blocks(), empty, RuntimeOverrides.NONE, heap);
   }
 
   @Test
@@ -40,5 +49,27 @@ class AddedServiceLimitTest {
     assertThat(fits(200, 0, 200_000)).isFalse();
     assertThat(fits(2, 2_000, 200_000)).isFalse();
     assertThat(fits(200, 2_000, 256 << 20)).isTrue();
+  }
+
+  @Test
+  @Tag("rest")
+  void theLargestRequestIsRefusedWithinASmallHeap() throws Exception {
+    assertThat(CappedJvm.run(128, LargestRequest.class)).contains("fits: false");
+  }
+
+  /** Adds as many checked servers as the control socket's 8 MB can hold. */
+  static final class LargestRequest {
+    private LargestRequest() {}
+
+    public static void main(String[] arguments) {
+      String servers =
+          IntStream.range(0, 700)
+              .mapToObj(i -> "real_server 198.18.0.1 %d {\\nTCP_CHECK\\n}\\n".formatted(i + 1))
+              .collect(Collectors.joining());
+      String block = "virtual_server 192.0.2.10 %d {\\nlb_kind NAT\\nprotocol TCP\\n%s}";
+      Stream<String> blocks =
+          IntStream.rangeClosed(1, 250).mapToObj(port -> block.formatted(port, servers));
+      System.out.println("fits: " + fits(blocks, HeapLimit.OF_PROCESS));
+    }
   }
 }
