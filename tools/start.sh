@@ -153,10 +153,10 @@ start_sluice() {
       # A search of 'simulate' computes for seconds or minutes.
       *" --runs"[\ =]*) flags+=(-XX:TieredStopAtLevel=4 -XX:CompileThresholdScaling=1) ;;
     esac
-    # These parse a whole file. With a large one, the small heap and the late compiler add a third to their time.
+    # These parse or compare whole files. With a large one, the small heap and the late compiler add a third to their time.
     # Most of what survives one collection is the result, so it is promoted at once.
     case ${1:-} in
-      check | doctor | fmt | -t* | --config-test*)
+      check | doctor | fmt | apply | edit | rollback | history | -t* | --config-test*)
         flags+=(-Xms32m -Xmn24m -XX:MaxTenuringThreshold=0 -XX:MinHeapFreeRatio=75 -XX:MaxHeapFreeRatio=100
           -XX:CompileThresholdScaling=1)
         ;;

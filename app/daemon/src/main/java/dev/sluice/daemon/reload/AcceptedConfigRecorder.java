@@ -79,10 +79,11 @@ final class AcceptedConfigRecorder {
   void onAccepted(Path main, LoadResult loaded, String source) {
     Map<String, String> checksums = checksums(loaded, main);
     FileSet files = readInstalled(main, checksums.keySet());
-    if (!Objects.equals(files.checksums().get(FileText.MAIN), checksums.get(FileText.MAIN))) {
+    Map<String, String> installed = files.checksums();
+    if (!Objects.equals(installed.get(FileText.MAIN), checksums.get(FileText.MAIN))) {
       return; // The file was edited during the reload, so its text has never been active.
     }
-    boolean complete = files.checksums().equals(checksums);
+    boolean complete = installed.equals(checksums);
     var accepted =
         new Accepted(
             main,

@@ -119,7 +119,7 @@ public final class ServiceImpactAnalyzer {
         old.name(),
         rerouted == null ? Kind.KEPT : Kind.REROUTED,
         Objects.requireNonNullElse(rerouted, ""),
-        proxyHeaders(old).equals(proxyHeaders(service))
+        old.equals(service) || proxyHeaders(old).equals(proxyHeaders(service))
             ? null
             : "proxy_protocol has changed, and sluice cannot see whether the servers expect that;"
                 + " send a request to find out",
@@ -142,16 +142,17 @@ public final class ServiceImpactAnalyzer {
         || oldLimits.newConnectionsPerClient() != newLimits.newConnectionsPerClient()) {
       risks.add(FailureReason.LIMIT);
     }
-    // If servers are only added or only removed, the other servers stay reachable as before, so
-    // that is no risk.
-    Set<Target> oldTargets = targets(old);
-    Set<Target> newTargets = targets(service);
     if (!oldLimits.synProxy().equals(newLimits.synProxy())
         || plans.changesLocalAddresses(key, service)
-        || !(oldTargets.containsAll(newTargets) || newTargets.containsAll(oldTargets))) {
+        || (!old.equals(service) && replacesServers(targets(old), targets(service)))) {
       risks.addAll(List.of(FailureReason.REFUSED, FailureReason.UNANSWERED, FailureReason.OTHER));
     }
     return risks;
+  }
+
+  /** If servers are only added or only removed, the other servers stay reachable as before. */
+  private static boolean replacesServers(Set<Target> before, Set<Target> after) {
+    return !before.containsAll(after) && !after.containsAll(before);
   }
 
   /** The address, port and forwarding method with which a service reaches one of its servers. */

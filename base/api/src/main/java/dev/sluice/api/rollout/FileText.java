@@ -2,9 +2,13 @@ package dev.sluice.api.rollout;
 
 import dev.sluice.linux.state.StateFileChecksum;
 import io.avaje.jsonb.Json;
+import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +28,9 @@ public record FileText(String name, List<String> base64, boolean secret, @Nullab
    */
   public static final String MAIN = "";
 
+  /** Files are compared by their lines, also with those that earlier releases have stored. */
+  private static final int BYTES_PER_LINE = 3072;
+
   /** Returns a file with these contents, which only its owner may read if it is secret. */
   public static FileText of(String name, byte[] bytes, boolean secret) {
     return of(name, bytes, secret ? Readers.OWNER : Readers.EVERYBODY);
@@ -31,8 +38,13 @@ public record FileText(String name, List<String> base64, boolean secret, @Nullab
 
   /** Returns a file with these contents and read permissions. */
   public static FileText of(String name, byte[] bytes, Readers readers) {
-    String text = Base64.getMimeEncoder(4096, new byte[] {'\n'}).encodeToString(bytes);
-    return new FileText(name, text.lines().toList(), !readers.everybody(), readers.group());
+    List<String> lines =
+        IntStream.iterate(0, at -> at < bytes.length, at -> at + BYTES_PER_LINE)
+            .mapToObj(
+                at -> Arrays.copyOfRange(bytes, at, Math.min(bytes.length, at + BYTES_PER_LINE)))
+            .map(Base64.getEncoder()::encodeToString)
+            .toList();
+    return new FileText(name, lines, !readers.everybody(), readers.group());
   }
 
   /** Returns who may read the original file. */
@@ -52,13 +64,21 @@ public record FileText(String name, List<String> base64, boolean secret, @Nullab
 
   /** Returns the decoded contents. */
   public byte[] bytes() {
-    return Base64.getDecoder().decode(String.join("", base64));
+    // Line by line, which spares a large file several copies that only a full collection frees.
+    int length = base64.stream().mapToInt(String::length).sum() / 4 * 3;
+    var bytes = new ByteArrayOutputStream(length);
+    decoded().forEach(bytes::writeBytes);
+    return bytes.toByteArray();
   }
 
   /**
    * Returns the checksum of the contents, comparable with those of {@link RunningFiles#checksums}.
    */
   public String checksum() {
-    return StateFileChecksum.of(bytes());
+    return StateFileChecksum.of(decoded());
+  }
+
+  private Stream<byte[]> decoded() {
+    return base64.stream().map(Base64.getDecoder()::decode);
   }
 }

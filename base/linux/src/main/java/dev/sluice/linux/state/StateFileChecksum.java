@@ -2,6 +2,7 @@ package dev.sluice.linux.state;
 
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
@@ -33,8 +34,13 @@ public enum StateFileChecksum {
 
   /** The CRC-32C of some bytes, as eight hexadecimal digits. */
   public static String of(byte[] bytes) {
+    return of(Stream.of(bytes));
+  }
+
+  /** Returns the checksum of the concatenated parts. */
+  public static String of(Stream<byte[]> parts) {
     var crc = new CRC32C();
-    crc.update(bytes);
+    parts.forEachOrdered(crc::update);
     return HexFormat.of().toHexDigits((int) crc.getValue());
   }
 
@@ -70,7 +76,10 @@ public enum StateFileChecksum {
     }
     int end = stored.indexOf(suffix, at + prefix.length());
     String text = end < 0 ? "" : stored.substring(0, at) + stored.substring(end + suffix.length());
-    if (text.isEmpty() || !add(text).equals(stored)) {
+    if (text.isEmpty()
+        || !stored
+            .substring(at + prefix.length(), end)
+            .equals(of(text.getBytes(StandardCharsets.UTF_8)))) {
       throw new IllegalArgumentException("it does not match its checksum");
     }
     return text;
