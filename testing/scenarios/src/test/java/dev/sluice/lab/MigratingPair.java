@@ -92,6 +92,13 @@ final class MigratingPair {
       }
     }
 
+    /** Stops keepalived on the master, with the manual's spare service that prevents resets. */
+    void stopKeepalivedAsMaster() {
+      host.exec("ipvsadm", "-A", "-f", "9999");
+      stopKeepalived();
+      host.exec("ipvsadm", "-D", "-f", "9999");
+    }
+
     /** Starts sluice as its package does, with a file that has nothing in it. */
     void install() {
       sluice.configure("");

@@ -40,7 +40,7 @@ class MigrationToEbpfTest {
     pair.lb2.sluice.reload();
     var _ = pair.lb2.awaitPlane("xdp");
     pair.lb2.sluice.process().awaitLog("connections from the kernel's IPVS", Lab.AWAIT_TIMEOUT);
-    pair.lb1.stopKeepalived();
+    pair.lb1.stopKeepalivedAsMaster();
     pair.awaitMaster(pair.lb2);
     assertKept("idle when the master stopped", idle);
 

@@ -101,7 +101,7 @@ class MigrationWithFirewallTest {
     assertThat(second.query("status").get("problems").items())
         .allMatch(problem -> problem.get("severity").text().equals("notice"));
 
-    pair.lb1.stopKeepalived();
+    pair.lb1.stopKeepalivedAsMaster();
     pair.awaitMaster(pair.lb2);
     assertKept("idle when the master stopped", idle);
     // Only the wait before preempting lets the former master learn these connections.
