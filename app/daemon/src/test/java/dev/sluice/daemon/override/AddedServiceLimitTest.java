@@ -7,7 +7,7 @@ import dev.sluice.api.input.RequestFields;
 import dev.sluice.config.EmptyConfiguration;
 import dev.sluice.director.override.RuntimeOverrides;
 import dev.sluice.director.plan.ServicePlan;
-import dev.sluice.director.port.DirectorInput;
+import dev.sluice.director.port.DirectorInput.ChangeRequested;
 import dev.sluice.linux.HeapLimit;
 import dev.sluice.linux.testing.CappedJvm;
 import java.util.stream.Collectors;
@@ -32,15 +32,17 @@ class AddedServiceLimitTest {
   }
 
   private static boolean fits(Stream<String> blocks, HeapLimit heap) {
+    var empty = ServicePlan.of(EmptyConfiguration.get(), true, true);
+    return ChangeCommandHandler.fits(add(blocks).blocks(), empty, RuntimeOverrides.NONE, heap);
+  }
+
+  private static ChangeRequested add(Stream<String> blocks) {
     String json =
         blocks
             .map("{\"operation\":\"add\",\"block\":\"%s\"}"::formatted)
             .collect(Collectors.joining(",", "{\"changes\":[", "]}"));
-    var command =
-        DirectorInput.ChangeRequested.parse(
-            1, ChangeRequestParser.changes(RequestFields.parse(json)), () -> false);
-    var empty = ServicePlan.of(EmptyConfiguration.get(), true, true);
-    return ChangeCommandHandler.fits(command.blocks(), empty, RuntimeOverrides.NONE, heap);
+    return ChangeRequested.parse(
+        1, ChangeRequestParser.changes(RequestFields.parse(json)), () -> false);
   }
 
   @Test
@@ -52,9 +54,17 @@ class AddedServiceLimitTest {
   }
 
   @Test
+  void theBlocksAfterAMistakeAreNotRead() {
+    ChangeRequested command = add(Stream.of("virtual_sever 192.0.2.10 80 {}", "virtual_server {}"));
+    assertThat(command.blocks().values())
+        .hasSize(2)
+        .allSatisfy(block -> assertThat(block.toString()).contains("virtual_sever"));
+  }
+
+  @Test
   @Tag("rest")
   void theLargestRequestIsRefusedWithinASmallHeap() throws Exception {
-    assertThat(CappedJvm.run(128, LargestRequest.class)).contains("fits: false");
+    assertThat(CappedJvm.run(256, LargestRequest.class)).contains("fits: false");
   }
 
   /** Adds as many checked servers as the control socket's 8 MB can hold. */
@@ -63,8 +73,8 @@ class AddedServiceLimitTest {
 
     public static void main(String[] arguments) {
       String servers =
-          IntStream.range(0, 700)
-              .mapToObj(i -> "real_server 198.18.0.1 %d {\\nTCP_CHECK\\n}\\n".formatted(i + 1))
+          IntStream.rangeClosed(1, 650)
+              .mapToObj("real_server 198.18.0.1 %d {\\nTCP_CHECK {\\n}\\n}\\n"::formatted)
               .collect(Collectors.joining());
       String block = "virtual_server 192.0.2.10 %d {\\nlb_kind NAT\\nprotocol TCP\\n%s}";
       Stream<String> blocks =

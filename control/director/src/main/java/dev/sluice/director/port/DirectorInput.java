@@ -164,10 +164,15 @@ public sealed interface DirectorInput {
         long commandId, ServiceChanges request, BooleanSupplier ipvs) {
       boolean isIpvs = ipvs.getAsBoolean();
       Map<String, ParsedServiceBlock> blocks = new HashMap<>();
-      request.changes().stream()
-          .map(ServiceChange::block)
-          .filter(Objects::nonNull)
-          .forEach(text -> blocks.computeIfAbsent(text, _ -> parse(text, isIpvs)));
+      ParsedServiceBlock last = null;
+      for (ServiceChange change : request.changes()) {
+        String text = change.block();
+        if (text != null && !blocks.containsKey(text)) {
+          // One mistake refuses the whole command, and mistakes are slow to explain.
+          last = last instanceof ParsedServiceBlock.Refused ? last : parse(text, isIpvs);
+          blocks.put(text, last);
+        }
+      }
       return new ChangeRequested(commandId, request, blocks, isIpvs, false);
     }
 
