@@ -45,13 +45,14 @@ class LargeClusterTest {
     }
 
     private void addNodes(int count) {
-      IntStream.range(0, count).forEach(i -> {
-        var address = TestCluster.ip("10.%d.%d.%d".formatted(i >> 16, (i >> 8) & 255, i & 255));
-        cluster.mirror.setNode(
-            "node" + i,
-            new KubernetesNode(
-                "node" + i, List.of(address), KubernetesNode.Exclusion.NONE, false, true));
-      });
+      IntStream.range(0, count)
+          .forEach(i -> {
+            var address = TestCluster.ip("10.%d.%d.%d".formatted(i >> 16, (i >> 8) & 255, i & 255));
+            cluster.mirror.setNode(
+                "node" + i,
+                new KubernetesNode(
+                    "node" + i, List.of(address), KubernetesNode.Exclusion.NONE, false, true));
+          });
     }
 
     private KubernetesPlan plan(String step, @Nullable KubernetesPlan before) {
