@@ -16,7 +16,7 @@ import { servicePath } from "./servers.js";
 const MOST_TILES = 9;
 
 /** Larger services only show a bar: their server lists are too long to poll. */
-const MAX_SERVERS = 500;
+const MOST_SERVERS = 500;
 
 /** With more services, each request costs the daemon enough to refresh the figures less often. */
 const MANY_SERVICES = 500;
@@ -45,7 +45,7 @@ export function PoolCard({ pool }) {
       <span class="quiet small" title=${reasons(service.clients)}>${traffic}</span>
       ${bar}
     </div>
-    ${service.servers > 0 && service.servers <= MAX_SERVERS && html`<${Tiles} service=${service} />`}
+    ${service.servers > 0 && service.servers <= MOST_SERVERS && html`<${Tiles} service=${service} />`}
   </li>`;
 }
 

@@ -18,7 +18,7 @@ import { place, setQuery } from "../where.js";
 /** @typedef {import("../api").IpvsTableConnection} Connection */
 
 /** Older events, and more connections, are found by a filter. */
-const MAX_EVENTS = 300;
+const MOST_EVENTS = 300;
 const MOST_CONNECTIONS = 15;
 const SAMPLE = 1000;
 
@@ -40,7 +40,7 @@ function Events() {
     const matches = matcher(filter);
     return all
       .filter((one) => matches([one.text, one.type, one.level, one.subject, one.service, one.service_name, one.real_name].join(" ")))
-      .slice(-MAX_EVENTS);
+      .slice(-MOST_EVENTS);
   }, [all, filter]);
   return html`<section aria-labelledby="events">
     <div class="bar">

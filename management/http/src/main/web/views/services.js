@@ -20,7 +20,7 @@ import { place, setQuery } from "../where.js";
 /** Rows keep their order for so long, unless a state changes: nobody can click on what moves. */
 const SETTLED = 30_000;
 const SPARE = 8;
-const MAX_SERVERS = 10_000;
+const MOST_SERVERS = 10_000;
 
 export function Services() {
   const now = /** @type {import("../api").Overview} */ (overview.value);
@@ -30,7 +30,7 @@ export function Services() {
   const all = useMemo(() => sorted(now.services, load), [now, load]);
   // The overview has no servers, so the daemon searches them.
   const typed = useTyped("filter");
-  const path = `/api/v1/servers?${new URLSearchParams({ search: searchOf(typed), limit: String(MAX_SERVERS) })}`;
+  const path = `/api/v1/servers?${new URLSearchParams({ search: searchOf(typed), limit: String(MOST_SERVERS) })}`;
   const { answer, error } = useAnswer(typed ? path : null, { key: `${now.started_at} ${now.generation}` });
   const found = /** @type {{servers: import("../api").ServerEntry[], next: string | null} | null} */ (answer);
   const searching = typed !== filter.trim() || (!found && !error);
@@ -50,7 +50,7 @@ export function Services() {
       </span>
     </div>
     ${error && html`<p class="bad">The servers were not searched: ${error.message}</p>`}
-    ${found?.next && html`<p class="quiet">Only the first ${whole(MAX_SERVERS)} matching servers were searched.</p>`}
+    ${found?.next && html`<p class="quiet">Only the first ${whole(MOST_SERVERS)} matching servers were searched.</p>`}
     ${now.rates_lack.length > 0 && html`<p class="quiet">${incomplete(now.rates_lack)}</p>`}
     ${
       all.length === 0
