@@ -72,17 +72,17 @@ final class ReadBudgetTest {
   }
 
   /**
-   * The heaps are the defaults with 512 MB, 1 GB and 2 GB. The last two files exceed the maxima of
+   * The heaps are the defaults with 512 MB and 1 GB. The last two files exceed the maxima of
    * the data plane, which must get them so that it can load a part.
    */
   @ParameterizedTest
   @Tag("rest")
   @CsvSource({
-    "240, 10000, 2, ''",
-    "470, 10000, 10, ''",
-    "940, 10000, 10, TCP_CHECK { }",
-    "470, 33000, 1, ''",
-    "470, 1, 17000, ''"
+    "248, 10000, 2, ''",
+    "496, 10000, 10, ''",
+    "496, 10000, 10, TCP_CHECK { }",
+    "496, 33000, 1, ''",
+    "496, 1, 17000, ''"
   })
   void aLargeFileThatFitsIsReadWhole(int heap, int services, int servers, String check) {
     String pool =

@@ -13,7 +13,7 @@ public record HeapLimit(long bytes) {
    * What a daemon needs without any service. This includes a margin, because with 512 MB, a full
    * heap leaves too little for the JVM and the BPF maps.
    */
-  private static final long BASE_BYTES = 88L << 20;
+  private static final long BASE_BYTES = 148L << 20;
 
   /** Returns the share for raw input, which is copied several times while it is decoded. */
   public long inputBytes() {
@@ -22,7 +22,7 @@ public record HeapLimit(long bytes) {
 
   /** Returns the share for the configuration, and for the services of all sources. */
   public long serviceBytes() {
-    return Math.max(bytes / 2, bytes - BASE_BYTES);
+    return Math.max(bytes / 5 * 2, bytes - BASE_BYTES);
   }
 
   /** Names the limit for a message. */

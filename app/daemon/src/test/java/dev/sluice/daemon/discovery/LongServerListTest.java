@@ -32,7 +32,7 @@ class LongServerListTest {
 
   @Test
   void aListThatDoesNotFitIsRefusedAndTheOthersStay() throws Exception {
-    assertThat(CappedJvm.run(176, Attempts.class, folder.toString()))
+    assertThat(CappedJvm.run(208, Attempts.class, folder.toString()))
         .containsSubsequence(
             "it lists 16000 servers for 20 services",
             "they may have 131071; its last 2 servers stay",

@@ -140,7 +140,7 @@ public record ServicePlan(
       bytes += ServiceMemory.of(pool.getValue());
       bytes += ServiceMemory.unchecked(further, further * pool.getValue().realServers().size());
     }
-    return bytes;
+    return ServiceMemory.atRest(bytes);
   }
 
   /** Returns whether the clients of a pool come to one of these VIPs. */

@@ -12,6 +12,11 @@ public final class ServiceMemory {
 
   private ServiceMemory() {}
 
+  /** Returns the part of an estimate that stays in use while nothing changes. */
+  public static long atRest(long estimate) {
+    return estimate / 2;
+  }
+
   /** Returns the estimate for a service with its servers. */
   public static long of(VirtualServer service) {
     return SERVICE_BYTES + service.realServers().stream().mapToLong(ServiceMemory::of).sum();

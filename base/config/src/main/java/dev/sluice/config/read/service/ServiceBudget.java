@@ -18,7 +18,9 @@ public final class ServiceBudget {
   static void chargeServer(VirtualServerBuilder service, RealServerBuilder server) {
     int checks =
         Math.max(server.checkers().size(), service.get(AUTO_CHECK, service.inCluster) ? 1 : 0);
-    service.budget.charge(ServiceMemory.SERVER_BYTES + checks * ServiceMemory.CHECK_BYTES);
+    // The charges for the server's lines cover what a reload needs in addition.
+    service.budget.charge(
+        ServiceMemory.atRest(ServiceMemory.SERVER_BYTES + checks * ServiceMemory.CHECK_BYTES));
   }
 
   /**
