@@ -72,8 +72,8 @@ final class ReadBudgetTest {
   }
 
   /**
-   * The heaps are the defaults with 512 MB and 1 GB. The last two files exceed the maxima of
-   * the data plane, which must get them so that it can load a part.
+   * The heaps are the defaults with 512 MB and 1 GB. The last two files exceed the maxima of the
+   * data plane, which must get them so that it can load a part.
    */
   @ParameterizedTest
   @Tag("rest")
