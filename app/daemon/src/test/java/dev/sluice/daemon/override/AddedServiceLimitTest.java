@@ -76,9 +76,10 @@ class AddedServiceLimitTest {
           IntStream.rangeClosed(1, 650)
               .mapToObj("real_server 198.18.0.1 %d {\\nTCP_CHECK {\\n}\\n}\\n"::formatted)
               .collect(Collectors.joining());
-      String block = "virtual_server 192.0.2.10 %d {\\nlb_kind NAT\\nprotocol TCP\\n%s}";
       Stream<String> blocks =
-          IntStream.rangeClosed(1, 250).mapToObj(port -> block.formatted(port, servers));
+          IntStream.rangeClosed(1, 250)
+              .mapToObj("virtual_server 192.0.2.10 %d {\\nlb_kind NAT\\nprotocol TCP\\n"::formatted)
+              .map(head -> head + servers + "}");
       System.out.println("fits: " + fits(blocks, HeapLimit.OF_PROCESS));
     }
   }
