@@ -118,8 +118,8 @@ class ReleaseTest extends SmallCheckout {
 
   private String packagesWithJavaOf(LocalDate released, String... options) throws Exception {
     write("jdk/release", "JAVA_VERSION=\"25.0.1\"\nJAVA_VERSION_DATE=\"" + released + "\"\n");
-    String command = "JAVA_HOME=%s/jdk tools/release packages %s";
-    return run("bash", "-c", command.formatted(folder, String.join(" ", options))).err();
+    String command = "tools/release packages " + String.join(" ", options);
+    return run("bash", "-c", "JAVA_HOME=" + folder + "/jdk " + command).err();
   }
 
   private void assertRefused(String reason, String... step) throws Exception {
