@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 @Tag("xdp")
 class OtherSiteCopiesTest {
   private static final int CONNECTIONS = 1 << 10;
+  private static final int BATCH = CONNECTIONS / 4;
   private static final int FLOOD = 8 * CONNECTIONS;
   private static final List<ServiceTable.Real> SERVERS = Rig.reals(1, 1, 1);
   private static final CopyAdmission OTHER_SITE = new CopyAdmission.OtherSite();
@@ -44,8 +45,12 @@ class OtherSiteCopiesTest {
         .count();
   }
 
+  /** Opens a batch at a time, because the half-open table evicts once it is more than half full. */
   private void open(int from, int to) {
-    assertThat(send(from, to, Frame.SYN) + send(from, to, Frame.ACK)).isEqualTo(2L * (to - from));
+    for (int first = from; first < to; first += BATCH) {
+      int end = first + BATCH;
+      assertThat(send(first, end, Frame.SYN) + send(first, end, Frame.ACK)).isEqualTo(2L * BATCH);
+    }
   }
 
   /** Inserts copies of connections to the first server, which are newer than all local packets. */
@@ -86,9 +91,7 @@ class OtherSiteCopiesTest {
     var _ = copy(OTHER_SITE, FLOOD, ConnectionState.ESTABLISHED);
     assertThat(rig.plane.pollNeedsRoom()).isTrue();
 
-    for (int opened = 0; opened < CONNECTIONS; opened += CONNECTIONS / 4) {
-      open(opened, opened + CONNECTIONS / 4);
-    }
+    open(0, CONNECTIONS);
 
     assertThat(send(0, CONNECTIONS, Frame.ACK)).isEqualTo(CONNECTIONS);
   }
