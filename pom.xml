@@ -60,9 +60,10 @@
     <jit.rounds>4</jit.rounds>
     <!-- Tests of one module can be narrowed by tag: -Dgroups=netns, -DexcludedGroups=long -->
     <excludedGroups>long</excludedGroups>
-    <!-- ./dev test has four stages (tools/tests.sh). A module chooses its stage by its skipTests. -->
+    <!-- ./dev test has five stages (tools/tests.sh). A module chooses its stage by its skipTests. -->
     <skip.shared>false</skip.shared>
     <skip.computing>false</skip.computing>
+    <skip.idle>false</skip.idle>
     <skip.timed>false</skip.timed>
     <skip.exclusive>false</skip.exclusive>
     <skipTests>${skip.shared}</skipTests>

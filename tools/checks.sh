@@ -2,6 +2,11 @@
 # The static checks: Error Prone, NullAway and the format for Java, and tools/lint for scripts. Sourced after build.sh.
 : "${root:?}"
 
+# Stands before a command that is to get only the CPU time that the others leave.
+# Where the kernel schedules by groups, a priority ranks a process only within its own: sched(7).
+# shellcheck disable=SC2016 # The inner shell expands it.
+lowest_priority=(setsid -w nice -n 19 chrt --idle 0 sh -c 'echo 19 >/proc/self/autogroup; exec "$@"' sh)
+
 # The files that differ from main, committed or not. Without any, those of the last commit, unless origin/main
 # has it: then CI has checked them.
 changed_files() {
@@ -71,10 +76,7 @@ check_all() {
   trap "rm -rf ${copy@Q}" EXIT
   as_owner cp -r --parents pom.xml .mvn ./*/*/pom.xml ./*/*/src "$copy" || return
   # The copy has no tools/, so SLUICE_BUILD must turn off the profile plain-maven.
-  # Where the kernel schedules by groups, a priority ranks a process only within its own: sched(7).
-  # shellcheck disable=SC2016 # The inner shell expands it.
-  (cd "$copy" && SLUICE_BUILD=whole as_owner setsid -w nice -n 19 chrt --idle 0 \
-    sh -c 'echo 19 >/proc/self/autogroup; exec "$@"' sh \
+  (cd "$copy" && SLUICE_BUILD=whole as_owner "${lowest_priority[@]}" \
     mvn -B -ntp -T 2 --fail-at-end verify -DskipTests -Dexec.skip -Dmdep.skip) >"$log" 2>&1 || status=$?
   sed -i "s|$copy|$root|g" "$log"
   [ $status = 0 ] || show_errors "$log"

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Runs tests for ./dev, in the checkout's top folder. Sourced after checks.sh. Needs $words: those of ./dev.
 : "${root:?}"
-declare -a words
+declare -a words lowest_priority
 . "$root/tools/resume.sh"
 
 # The second tier builds and loads the BPF programs with the oldest tested clang, and with Debian 13's.
@@ -17,6 +17,9 @@ tally=$root/.build/tally
 
 # The folder of the reports in each module's target.
 reports=surefire-reports
+
+# What stands before Maven's command. A stage may set it.
+priority=()
 
 # Fetches the programs that Debian 12 lacks. Fails if one is missing afterwards.
 fetch_test_tools() {
@@ -75,8 +78,9 @@ maven_tests() {
   local modules
   read -ra modules <<<"$1"
   # The commands under test word their advice differently for a user of sudo.
-  SUDO_UID=0 SLUICE_BUILD=whole mvn -B -ntp package -Dunchecked --fail-at-end -Dmaven.test.failure.ignore=true \
-    "-Dsluice.reports=$reports" "${@:2}" 2>&1 7<&- | tee -a "$test_log" ${resumable:+"$unfinished/log"} |
+  SUDO_UID=0 SLUICE_BUILD=whole "${priority[@]}" mvn -B -ntp package -Dunchecked --fail-at-end \
+    -Dmaven.test.failure.ignore=true "-Dsluice.reports=$reports" "${@:2}" 2>&1 7<&- |
+    tee -a "$test_log" ${resumable:+"$unfinished/log"} |
     show_tests "${modules[@]}"
   return "${PIPESTATUS[0]}"
 }
@@ -90,7 +94,7 @@ stage_modules() {
 # run_stage NAME MODULES-AT-A-TIME OPTION...
 run_stage() {
   local stage skips=()
-  for stage in timed shared computing exclusive; do
+  for stage in timed shared computing idle exclusive; do
     [ "$stage" = "$1" ] || skips+=("-Dskip.$stage=true")
   done
   say "stage $1, after $SECONDS s"
@@ -99,18 +103,27 @@ run_stage() {
   failures+=("Maven itself, in stage $1: see $test_log")
 }
 
-# Maven tests a module only after those that it needs, which mostly wait. A second one need not.
-run_shared() {
-  local computing
+# start_stage NAME OPTION...: runs a stage in the background, two modules at a time. Its process is $!.
+start_stage() {
   (
     before=${#failures[@]}
     renice -n 5 $BASHPID >/dev/null || true
-    run_stage computing 2 "$@"
+    [ "$1" != idle ] || priority=("${lowest_priority[@]}")
+    run_stage "$1" 2 "${@:2}"
     [ ${#failures[@]} = "$before" ]
   ) &
+}
+
+# await_stage NAME PID
+await_stage() { wait "$2" || failures+=("Maven itself, in stage $1: see $test_log"); }
+
+# Maven tests a module only after those that it needs, which mostly wait. A second one need not.
+run_shared() {
+  local computing
+  start_stage computing "$@"
   computing=$!
   run_stage shared 3 "$@"
-  wait $computing || failures+=("Maven itself, in stage computing: see $test_log")
+  await_stage computing $computing
 }
 
 # The long tests whose source or module has changed. They run after the others, so that those meet the same load in every run.
@@ -181,7 +194,7 @@ loads_all_programs() {
 
 # run_first OPTION...: the first tier, or the tests that the options choose of it.
 run_first() {
-  local changed caches
+  local changed caches idle
   lint_changed_scripts
   mapfile -t changed < <(changed_sources)
   say "Java files with changes, for the static checks: ${#changed[@]}"
@@ -192,9 +205,12 @@ run_first() {
   begin_run
   set -- '-DexcludedGroups=rest | long' -Djit.rounds=1 "$@"
   run_stage timed 2 "$@"
+  start_stage idle "$@"
+  idle=$!
   run_shared "$@"
   wait $caches
   run_stage exclusive 1 "$@"
+  await_stage idle $idle
   (($(count daemon) <= daemon_limit)) && { loads_all_programs || (($(count program) <= program_limit)); } ||
     failures+=("the limit of $daemon_limit daemon starts and $program_limit program loads: tag a test 'rest', or raise it in tools/tests.sh")
 }
@@ -202,7 +218,7 @@ run_first() {
 # run_rest OPTION...: the tests that the options choose, other compilers and the guest. It begins the static checks
 # of all files, for which await_checks waits.
 run_rest() {
-  local guest
+  local guest idle
   fetch_test_tools &
   build_tests
   # Scenarios start the archive's runtime, too. Else the first of them would link it while others run.
@@ -217,9 +233,12 @@ run_rest() {
   run_stage timed 2 "$@"
   once checks check_all 7<&- &
   checks=$!
+  start_stage idle "$@"
+  idle=$!
   run_shared "$@"
   wait $guest || add_failure "stage guest: './dev dist kernel --only quick 13' repeats it"
   run_stage exclusive 1 "$@"
+  await_stage idle $idle
 }
 
 await_checks() {

@@ -9,6 +9,10 @@
   </parent>
   <artifactId>sluice-sim</artifactId>
 
+  <properties>
+    <skipTests>${skip.idle}</skipTests>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.sluice</groupId>

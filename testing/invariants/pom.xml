@@ -10,7 +10,7 @@
   <artifactId>sluice-invariants</artifactId>
 
   <properties>
-    <skipTests>${skip.computing}</skipTests>
+    <skipTests>${skip.idle}</skipTests>
     <!-- Its tests compute for minutes. -->
     <jit.level>4</jit.level>
     <!-- As for ./dev sim: less inlining shortens the warm-up. -->

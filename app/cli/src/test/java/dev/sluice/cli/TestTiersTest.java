@@ -93,12 +93,12 @@ class TestTiersTest extends SmallCheckout {
     assertThat(first.out() + first.err()).doesNotContain("[INFO]");
     assertThat(checkout.resolve(".build/test.log")).content().contains("[INFO]");
     assertThat(mavenCalls()).allMatch(call -> call.contains("-Dunchecked"));
-    assertThat(stages()).hasSize(4).allMatch(s -> s.contains("-DexcludedGroups=rest | long "));
+    assertThat(stages()).hasSize(5).allMatch(s -> s.contains("-DexcludedGroups=rest | long "));
 
     Files.delete(folder.resolve("maven-calls"));
     assertThat(dev("test", "rest", "--verbose").out()).contains("[INFO]");
     assertThat(stages())
-        .hasSize(4)
+        .hasSize(5)
         .allMatch(s -> s.endsWith("-Dgroups=rest -DexcludedGroups=long"));
     assertThat(mavenCalls()).filteredOn(call -> !call.contains("-Dunchecked")).hasSize(1);
   }
@@ -113,17 +113,18 @@ class TestTiersTest extends SmallCheckout {
     program("checkout/tools/compilers", "#!/bin/sh\nexit 1\n");
     program("bin/mvn", "#!/bin/sh\ncase $* in *verify* | *-Pcompiled*) exit 1 ;; esac\n");
     Said failed = dev("test", "rest");
-    assertThat(failed.out()).contains("in stage shared", "in stage computing", "the static checks");
+    assertThat(failed.out())
+        .contains("in stage shared", "in stage computing", "in stage idle", "the static checks");
     assertThat(failed.out().contains("stage guest"))
         .isEqualTo(!failed.err().contains("stage guest: skipped"));
     assertThat(failed.out().contains("stage compilers"))
         .isEqualTo(!failed.err().contains("stage compilers: skipped"));
 
-    // Two stages run at once, so each line must be a write of its own, as it is in a daemon.
+    // Several stages run at once, so each line must be a write of its own, as it is in a daemon.
     program(
         "bin/mvn",
         "#!/bin/sh\nawk 'BEGIN { while (i++ < 1000) { print \"daemon\"; fflush() } }' >>${SLUICE_TALLY:-/dev/null}\n");
-    assertThat(dev("test").out()).contains(" 4000 daemon starts, 0 program loads the limit of ");
+    assertThat(dev("test").out()).contains(" 5000 daemon starts, 0 program loads the limit of ");
     assertThat(dev("test", "rest").out()).containsPattern(" the limit of \\d+ daemon starts: ");
   }
 
@@ -164,7 +165,7 @@ class TestTiersTest extends SmallCheckout {
     Said said = dev("test", "rest");
     assertThat(said.err()).containsPattern("left out .*\n  a.SlowestTest ");
     assertThat(said.out()).as("this Maven runs nothing").contains("a/SlowTest has no report");
-    assertThat(stages()).hasSize(5).anyMatch(s -> s.contains("-Dtest=a/SlowTest,a/SlowerTest "));
+    assertThat(stages()).hasSize(6).anyMatch(s -> s.contains("-Dtest=a/SlowTest,a/SlowerTest "));
   }
 
   @Test
@@ -229,7 +230,7 @@ class TestTiersTest extends SmallCheckout {
         "bin/mvn",
         maven
             + """
-            case $* in *-Dskip.timed=true*-Dskip.shared=true*-Dskip.computing=true*)
+            case $* in *-Dskip.timed=true*-Dskip.shared=true*-Dskip.computing=true*-Dskip.idle=true*)
               mkdir -p app/daemon/target/it-reports && cd app/daemon/target/it-reports
               echo '<testsuite></testsuite>' >TEST-a.DoneTest.xml
               echo '<testsuite><testcase' >TEST-a.HalfTest.xml
