@@ -24,6 +24,9 @@ public record BfdSettings(
   /** The minimum transmit interval of a session that is not Up (RFC 5880 6.8.3). */
   public static final Duration MIN_IDLE_TX_INTERVAL = Duration.ofSeconds(1);
 
+  /** The highest detection multiplier, which has one byte in a packet. */
+  public static final int MAX_MULTIPLIER = 255;
+
   private static final long MAX_MICROS = 0xffff_ffffL;
 
   /**
@@ -73,7 +76,7 @@ public record BfdSettings(
       require(within(minTx, 1) && within(minRx, 0), "min_tx or min_rx", minTx + ", " + minRx);
       require(within(idleTx, 1) && idleTx.compareTo(MIN_IDLE_TX_INTERVAL) >= 0, "idle_tx", idleTx);
       require(within(minEchoRx, 0), "the echo interval", minEchoRx);
-      require(multiplier > 0 && multiplier < 256, "the multiplier", multiplier);
+      require(multiplier > 0 && multiplier <= MAX_MULTIPLIER, "the multiplier", multiplier);
     }
 
     private static boolean within(Duration interval, long minMicros) {
@@ -87,6 +90,21 @@ public record BfdSettings(
      */
     public static Timing every(Duration interval, int multiplier) {
       return new Timing(interval, interval, MIN_IDLE_TX_INTERVAL, multiplier, Duration.ZERO);
+    }
+
+    /** Returns a copy that accepts no echo packets. */
+    public Timing withoutEcho() {
+      return new Timing(minTx, minRx, idleTx, multiplier, Duration.ZERO);
+    }
+
+    /**
+     * Returns a copy whose multiplier is high enough that the peer tolerates this pause, as far as
+     * {@link #MAX_MULTIPLIER} allows. The pause may begin just before a packet is due.
+     */
+    public Timing tolerating(Duration pause) {
+      long needed = Math.ceilDiv(pause.toNanos(), minTx.toNanos()) + 1;
+      return new Timing(
+          minTx, minRx, idleTx, Math.clamp(needed, multiplier, MAX_MULTIPLIER), minEchoRx);
     }
   }
 

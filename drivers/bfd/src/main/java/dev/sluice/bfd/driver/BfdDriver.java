@@ -5,6 +5,7 @@ import dev.sluice.bfd.BfdListener;
 import dev.sluice.bfd.BfdSnapshot;
 import dev.sluice.linux.loop.DriverThread;
 import dev.sluice.linux.loop.EventLoop;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -60,6 +61,17 @@ public final class BfdDriver implements AutoCloseable {
       engine.apply(desired);
       return null;
     });
+  }
+
+  /**
+   * Asks all peers to tolerate a pause of this process, until this method is called with zero.
+   *
+   * @return a future that completes when the peers have confirmed it, which may never happen
+   */
+  public CompletableFuture<Void> announcePause(Duration pause) {
+    CompletableFuture<Void> confirmed = new CompletableFuture<>();
+    thread.execute(() -> engine.table.announcePause(pause, () -> confirmed.complete(null)));
+    return confirmed;
   }
 
   /**

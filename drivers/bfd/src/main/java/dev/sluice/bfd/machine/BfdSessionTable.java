@@ -12,6 +12,7 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -39,6 +40,14 @@ public final class BfdSessionTable<S extends ManagedBfdSession> {
   private final List<BfdSessionAction> actions = new ArrayList<>();
   private final AdminDownRepeater<S> adminDowns;
   private UnsolicitedPolicy callers = UnsolicitedPolicy.none();
+
+  /** The pause that the peers are asked to tolerate, or zero. */
+  private Duration pause = Duration.ZERO;
+
+  /** The sessions whose peers have not yet confirmed {@link #pause}. */
+  private final Set<S> unconfirmed = new HashSet<>();
+
+  private Runnable onConfirmed = () -> {};
 
   public BfdSessionTable(BfdSessionEnvironment<S> host, BfdListener listener) {
     this.host = host;
@@ -122,22 +131,39 @@ public final class BfdSessionTable<S extends ManagedBfdSession> {
   }
 
   /**
-   * Passes the desired settings to the state machine. Echo is turned off unless the kernel returns
-   * echo packets.
+   * Asks all peers to tolerate a pause of this daemon, by raising the multipliers in our packets. A
+   * duration of zero restores the configured multipliers.
+   *
+   * @param then runs when the peers of all sessions that are Up have confirmed the change. It does
+   *     not run if another call comes first
+   */
+  public void announcePause(Duration duration, Runnable then) {
+    pause = duration;
+    unconfirmed.clear();
+    onConfirmed = then;
+    sessions.forEach(this::updateSettings);
+    sessions.stream().filter(running -> running.session.polling).forEach(unconfirmed::add);
+    if (unconfirmed.isEmpty()) {
+      then.run();
+    }
+  }
+
+  private void stopAwaitingConfirmation(S running) {
+    if (unconfirmed.remove(running) && unconfirmed.isEmpty()) {
+      onConfirmed.run();
+    }
+  }
+
+  /**
+   * Passes the desired settings to the state machine, with a multiplier that covers an announced
+   * pause. Echo is turned off unless the kernel returns echo packets.
    */
   public void updateSettings(S running) {
-    BfdSettings wanted = running.settings();
-    BfdSettings.Timing timing = wanted.timing();
-    if (!timing.minEchoRx().isZero() && !host.returnsEcho(wanted.ends())) {
-      wanted =
-          wanted.with(
-              new BfdSettings.Timing(
-                  timing.minTx(),
-                  timing.minRx(),
-                  timing.idleTx(),
-                  timing.multiplier(),
-                  Duration.ZERO));
+    BfdSettings.Timing timing = running.settings().timing().tolerating(pause);
+    if (!timing.minEchoRx().isZero() && !host.returnsEcho(running.settings().ends())) {
+      timing = timing.withoutEcho();
     }
+    BfdSettings wanted = running.settings().with(timing);
     if (!wanted.equals(running.session.settings())) {
       long now = host.nowNanos();
       dispatch(running, new BfdSessionInput.SettingsReplaced(wanted), now, now);
@@ -243,6 +269,7 @@ public final class BfdSessionTable<S extends ManagedBfdSession> {
   private void forget(S running) {
     sessions.remove(running);
     host.detach(running);
+    stopAwaitingConfirmation(running);
   }
 
   /** Ends all sessions, and runs {@code then} once AdminDown has been sent to their peers. */
@@ -270,6 +297,9 @@ public final class BfdSessionTable<S extends ManagedBfdSession> {
         case BfdSessionAction.PeerForgotten _ -> forgotten = true;
         case BfdSessionAction.Count(BfdCounter counter) -> running.count(counter);
       }
+    }
+    if (!session.polling) {
+      stopAwaitingConfirmation(running);
     }
     if (forgotten && running.caller()) {
       remove(running);

@@ -27,6 +27,9 @@ public final class BfdSessionVariables {
 
   long advertisedRx;
 
+  /** The detection multiplier in our packets. */
+  int advertisedMultiplier;
+
   /**
    * The intervals in effect. They can lag behind the advertised ones until the peer's Final
    * arrives.
@@ -96,6 +99,7 @@ public final class BfdSessionVariables {
     this.diagnostic = settings.adminDown() ? BfdDiagnostic.ADMIN_DOWN : BfdDiagnostic.NONE;
     this.advertisedTx = desiredMinTx();
     this.advertisedRx = requiredMinRx();
+    this.advertisedMultiplier = settings.timing().multiplier();
     this.activeTx = advertisedTx;
     this.activeRx = advertisedRx;
     this.receivedAt = nowNanos;
@@ -143,7 +147,7 @@ public final class BfdSessionVariables {
               as == BfdSessionAction.Send.FINAL,
               /* independent= */ false,
               /* demand= */ false,
-              settings.timing().multiplier(),
+              advertisedMultiplier,
               discriminator,
               peer.discriminator,
               advertisedTx / NANOS_PER_MICRO,
@@ -159,7 +163,7 @@ public final class BfdSessionVariables {
     return packet.state() == state
         && packet.diagnostic() == diagnostic.wire()
         && packet.yours() == peer.discriminator
-        && packet.multiplier() == settings.timing().multiplier()
+        && packet.multiplier() == advertisedMultiplier
         && packet.minTxMicros() == advertisedTx / NANOS_PER_MICRO
         && packet.minRxMicros() == advertisedRx / NANOS_PER_MICRO
         && packet.minEchoMicros() == settings.timing().minEchoRx().toNanos() / NANOS_PER_MICRO;

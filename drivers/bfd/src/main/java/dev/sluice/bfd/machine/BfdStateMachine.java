@@ -36,8 +36,9 @@ import java.util.List;
  *
  * <p>A change of our state or intervals is sent immediately. While Up, a change of intervals starts
  * a Poll Sequence. A longer transmit interval and a shorter detection time then take effect only
- * with the peer's Final; all other changes take effect at once (6.8.3). Nothing is allocated in the
- * steady state.
+ * with the peer's Final; all other changes take effect at once (6.8.3). A new multiplier needs no
+ * poll (6.8.12), but gets one, because the Final proves that the peer uses it. Nothing is allocated
+ * in the steady state.
  */
 public final class BfdStateMachine {
   private static final BfdSessionAction.PeerForgotten FORGOTTEN =
@@ -172,14 +173,20 @@ public final class BfdStateMachine {
   // --- sending ----------------------------------------------------------------------------------
 
   /**
-   * Recomputes the intervals that we advertise, and starts a Poll Sequence if they change while Up.
+   * Recomputes the intervals and the multiplier that we advertise, and starts a Poll Sequence if
+   * they change while Up.
    */
   private static void updateIntervals(BfdSessionVariables session) {
     long tx = session.desiredMinTx();
     long rx = session.requiredMinRx();
-    boolean changed = tx != session.advertisedTx || rx != session.advertisedRx;
+    int multiplier = session.settings.timing().multiplier();
+    boolean changed =
+        tx != session.advertisedTx
+            || rx != session.advertisedRx
+            || multiplier != session.advertisedMultiplier;
     session.advertisedTx = tx;
     session.advertisedRx = rx;
+    session.advertisedMultiplier = multiplier;
     if (session.state != BfdState.UP) {
       session.polling = false;
       session.pollAgain = false;

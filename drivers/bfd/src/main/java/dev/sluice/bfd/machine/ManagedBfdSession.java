@@ -28,7 +28,7 @@ public class ManagedBfdSession {
 
   /**
    * Returns the desired settings. The state machine's copy may differ, because echo is turned off
-   * where the kernel does not return echo packets.
+   * where the kernel does not return echo packets, and an announced pause raises the multiplier.
    */
   public final BfdSettings settings() {
     return settings;

@@ -140,6 +140,39 @@ class RealPeersTest {
     }
   }
 
+  /** B-30: the peer waits for as long as we have announced, and afterwards as configured. */
+  @ParameterizedTest
+  @EnumSource
+  void anAnnouncedPauseIsTolerated(Kind kind) {
+    try (Pair pair = Pair.of(kind, Wish.every(50, PATIENT))) {
+      TestSpeaker speaker = pair.speaker().apply(to(THEM, 50, PATIENT / 2));
+      speaker.awaitUp(DETECTION);
+      assertThat(speaker.driver.announcePause(Duration.ofSeconds(10))).succeedsWithin(DETECTION);
+      mute(speaker, true);
+      long heard = speaker.counter(BfdCounter.RECEIVED);
+      speaker.await(
+          "twice the configured detection time",
+          s -> s.count(BfdCounter.RECEIVED) > heard + PATIENT || s.state() != BfdState.UP);
+      mute(speaker, false);
+      assertThat(speaker.driver.announcePause(Duration.ZERO)).succeedsWithin(DETECTION);
+      assertThat(speaker.events).hasSize(1).first().isInstanceOf(BfdEvent.Up.class);
+
+      long muted = System.nanoTime();
+      mute(speaker, true);
+      speaker.await("given up by the peer", s -> s.count(BfdCounter.LEFT_UP) > 0);
+      assertThat(Duration.ofNanos(System.nanoTime() - muted)).isLessThan(Duration.ofSeconds(8));
+    }
+  }
+
+  /** Sends our packets to nobody, while those of the peer still arrive. */
+  private static void mute(TestSpeaker speaker, boolean on) {
+    TestNet.all(
+        speaker.namespace,
+        on
+            ? "neighbour replace " + THEM + " lladdr 02:00:00:00:00:99 dev eth0 nud permanent"
+            : "neighbour delete " + THEM + " dev eth0");
+  }
+
   /** B-10 from the other side. */
   @ParameterizedTest
   @EnumSource

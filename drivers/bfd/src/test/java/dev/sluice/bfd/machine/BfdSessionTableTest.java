@@ -16,12 +16,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Reloads and stops, as the neighbour sees them. At first a has called b. */
+/** Reloads, pauses and stops, as the neighbour sees them. At first a has called b. */
 class BfdSessionTableTest {
   private static final BfdSettings.Timing PACE = BfdSettings.Timing.every(Duration.ofMillis(50), 3);
+
+  private static final Duration PAUSE = Duration.ofSeconds(2);
 
   private final Router a = new Router("10.0.0.1");
   private final Router b = new Router("10.0.0.2");
@@ -79,6 +85,62 @@ class BfdSessionTableTest {
     assertThat(a.parties()).hasSize(1);
   }
 
+  @ParameterizedTest
+  @CsvSource({"true, false", "false, true", "true, true"})
+  void anAnnouncedPauseIsNoFailure(boolean aPauses, boolean bPauses) {
+    List<Router> pausing =
+        Stream.of(a, b).filter(router -> router == a ? aPauses : bPauses).toList();
+    for (Router router : pausing) {
+      router.toLose = 1;
+      router.table.announcePause(PAUSE, () -> router.paused = true);
+      assertThat(router.paused).as("confirmed, although the announcement was lost").isFalse();
+    }
+    pass(100);
+    assertThat(pausing).allMatch(router -> router.paused);
+    pass((int) PAUSE.toMillis() - 100);
+    for (Router router : pausing) {
+      router.paused = false;
+      router.table.announcePause(Duration.ZERO, () -> {});
+    }
+    pass(1_000);
+    assertThat(a.events).isEmpty();
+    assertThat(b.events).isEmpty();
+
+    a.paused = true;
+    pass(150);
+    assertThat(b.events).as("a failure afterwards").first().isInstanceOf(BfdEvent.TimedOut.class);
+  }
+
+  @Test
+  void aReloadKeepsAnAnnouncedPause() {
+    a.table.announcePause(PAUSE, () -> {});
+    a.apply(b.session("renamed"));
+    pass(100);
+    a.paused = true;
+    pass(1_000);
+    assertThat(b.events).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aPauseDoesNotWaitForASessionThatEnds(boolean removed) {
+    b.paused = true;
+    a.table.announcePause(PAUSE, () -> a.paused = true);
+    if (removed) {
+      a.apply();
+    }
+    pass(200);
+    assertThat(a.paused).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"50, 3, 41", "300, 3, 8", "1000, 5, 5", "1, 3, 255"})
+  void aPauseRaisesTheMultiplierOnlyAsFarAsNeeded(int millis, int configured, int announced) {
+    var timing = BfdSettings.Timing.every(Duration.ofMillis(millis), configured);
+    assertThat(timing.tolerating(PAUSE).multiplier()).isEqualTo(announced);
+    assertThat(timing.tolerating(Duration.ZERO)).isEqualTo(timing);
+  }
+
   private void pass(int millis) {
     for (int i = 0; i < millis; i++) {
       now += 1_000_000;
@@ -93,6 +155,7 @@ class BfdSessionTableTest {
     final BfdSessionTable<ManagedBfdSession> table = new BfdSessionTable<>(this, events::add);
     final Queue<BfdControlPacket> sent = new ArrayDeque<>();
     int toLose;
+    boolean paused;
     int created;
     long adminDownAt;
 
@@ -114,6 +177,9 @@ class BfdSessionTableTest {
     }
 
     void turn(Router other) {
+      if (paused) {
+        return;
+      }
       while (!other.sent.isEmpty()) {
         BfdControlPacket packet = other.sent.remove();
         if (table.sessions().isEmpty()
