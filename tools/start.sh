@@ -88,6 +88,8 @@ start_sluice() {
       -XX:MaxRAMPercentage=50 -XX:ErgoHeapSizeLimit=2g
       # By default, each 20 MB or so of loaded classes cause a full collection, whatever the moment.
       -XX:MetaspaceSize=128m
+      # So do each 36 MB of compiled code. The daemon's own collections remove outdated code, too.
+      -XX:SweeperThreshold=100
       # A full heap is a crash. The units restart after SIGALRM, but not after the JVM's own status 3,
       # which is left for process 1 of a container: that ignores the signal.
       '-XX:OnOutOfMemoryError=kill -ALRM %p' -XX:+ExitOnOutOfMemoryError
