@@ -103,7 +103,7 @@ final class Subsystems {
   final FirewallRulePoller firewall = new FirewallRulePoller();
   final TrafficRecorder traffic = new TrafficRecorder();
   final OverviewRowCache overviewRows = new OverviewRowCache();
-  final HeapReclaimer heap = new HeapReclaimer(new AdvertGapExecutor(this::vrrpSnapshot));
+  final HeapReclaimer heap;
   final MemoryLockKeeper memoryLock = new MemoryLockKeeper();
   final SiteHealthFileWriter healthFile =
       new SiteHealthFileWriter(StateFile.thread("writing the site's health file"));
@@ -180,6 +180,7 @@ final class Subsystems {
             plane::setVirtualMacDeadline,
             this::onVrrpEvent);
     bfd = new BfdService(timers, this::append, this::onBfdChanged, vrrp);
+    heap = new HeapReclaimer(new AdvertGapExecutor(this::vrrpSnapshot), bfd::runPausing);
     sync =
         new ConnectionSyncService(
             director, coreExecutor, plane::get, this::append, this::localTraffic, vrrp::copyKeys);

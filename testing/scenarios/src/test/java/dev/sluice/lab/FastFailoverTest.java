@@ -6,6 +6,7 @@ import dev.sluice.scenarios.IcmpProbe;
 import java.net.Inet4Address;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -126,6 +127,59 @@ class FastFailoverTest {
                 .filter(each -> each.holds(VIP))
                 .toList()
                 .equals(List.of(all.get(1))));
+  }
+
+  @Test
+  @Tag("long")
+  void aLongGarbageCollectionIsNoFailure(Lab lab) {
+    VirtualSwitch lan = lab.segment("lan");
+    LabDirector a =
+        LabDirector.of(
+            lan.join(lab.host("a"), "10.96.0.1/24"),
+            Requirements.sluice(),
+            router(1, 150, "fast_failover on"));
+    // A heap dump prolongs each full collection. A large young generation lets garbage pile up.
+    a.environment(
+            "SLUICE_JAVA_OPTS",
+            "-XX:TieredStopAtLevel=1 -Xms160m -XX:MaxNewSize=128m -XX:NewSize=128m"
+                + " -XX:+HeapDumpBeforeFullGC -XX:HeapDumpGzipLevel=1"
+                + " -XX:HeapDumpPath="
+                + a.configurationFile().getParent())
+        .start()
+        .awaitMaster("web", VIP);
+    LabDirector b =
+        LabDirector.of(
+                lan.join(lab.host("b"), "10.96.0.2/24"),
+                Requirements.sluice(),
+                router(2, 100, "fast_failover on"))
+            .start();
+    b.awaitBackupOf("web", "10.96.0.1");
+    lab.await("the BFD session", () -> inSession(a) && inSession(b));
+
+    double earlier = lastPauseSeconds(a);
+    lab.await(
+        "a collection",
+        () -> {
+          IntStream.range(0, 100).forEach(_ -> a.status());
+          return lastPauseSeconds(a) != earlier;
+        });
+    System.out.printf("pause: %.3f s%n", lastPauseSeconds(a));
+    assertThat(lastPauseSeconds(a)).as("longer than BFD's timeout").isGreaterThan(0.15);
+    assertThat(inSession(a) && inSession(b)).isTrue();
+    assertThat(b.process().log()).doesNotContain("BFD lost contact", "-> MASTER");
+
+    assertThat(outage(lab, lan, a, List.of(b))).isLessThan(PLAIN_MILLIS / 2.0);
+  }
+
+  private static double lastPauseSeconds(LabDirector director) {
+    String name = "sluice_heap_last_pause_seconds ";
+    return director
+        .runCommand("metrics")
+        .orThrow()
+        .lines()
+        .filter(line -> line.startsWith(name))
+        .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
+        .sum();
   }
 
   @Test

@@ -44,6 +44,9 @@ import org.jspecify.annotations.Nullable;
 public final class BfdService implements BfdStateSource, AutoCloseable {
   private static final long APPLY_TIMEOUT_SECONDS = 5;
 
+  /** A neighbor that never confirms a pause must not prevent it. */
+  private static final long CONFIRMATION_TIMEOUT_SECONDS = 1;
+
   private final Consumer<JournalEvent> journal;
   private final SessionListener listener;
   private final NeighborLossListener neighborLossListener;
@@ -126,6 +129,27 @@ public final class BfdService implements BfdStateSource, AutoCloseable {
   public void tick() {
     if (unstarted != null && !closed) {
       applyAndReport(unstarted);
+    }
+  }
+
+  /**
+   * Runs a task that may pause the whole daemon for up to {@code pause}. The neighbors are first
+   * asked to tolerate that, so that no session fails. Only one such task may run at a time.
+   */
+  public void runPausing(Duration pause, Runnable task) {
+    BfdDriver current = driver;
+    if (current == null) {
+      task.run();
+      return;
+    }
+    try {
+      current
+          .announcePause(pause)
+          .completeOnTimeout(null, CONFIRMATION_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+          .join();
+      task.run();
+    } finally {
+      var _ = current.announcePause(Duration.ZERO);
     }
   }
 

@@ -1,10 +1,12 @@
 package dev.sluice.daemon.process;
 
+import dev.sluice.bfd.BfdSettings;
 import dev.sluice.config.model.Configuration;
-import dev.sluice.config.model.vrrp.VrrpInstance;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import java.util.function.BinaryOperator;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Triggers full garbage collections early, while they are still short. Left alone, the serial
  * collector would let garbage grow to the heap's limit, and then pause all threads for much longer.
- * A pause also stops VRRP adverts and BFD packets, so a long one causes a failover.
+ * A pause also stops VRRP adverts and BFD packets, so a long one causes a failover. BFD's timeouts
+ * are usually shorter than a pause, so each collection is announced to the BFD neighbors first.
  *
  * <p>There are four triggers: the start with a large configuration ({@link #collectAtStart}), a
  * reload that leaves much garbage ({@link #tick}), the end of a burst of work such as a series of
@@ -48,12 +51,12 @@ public final class HeapReclaimer {
   private static final Duration PAUSE_PER_SERVER = Duration.ofNanos(5_000);
 
   /**
-   * The pause that peers tolerate with {@code fast_failover}, where two of three BFD packets may be
-   * missing.
+   * Peers that tolerate less than this may notice any collection. On a busy host, the pause of a
+   * small daemon has reached 140 ms.
    */
-  private static final Duration FAST_FAILOVER_MAX_PAUSE = Duration.ofMillis(100);
+  private static final Duration MIN_SAFE_TOLERANCE = Duration.ofMillis(200);
 
-  /** The pause that peers tolerate with one advert per second. */
+  /** The pause that peers tolerate with one advert per second. BFD neighbors are asked for it. */
   private static final Duration DEFAULT_MAX_PAUSE = Duration.ofSeconds(2);
 
   /** The delay between a reload and its collection, by which time the reload's work is complete. */
@@ -88,9 +91,14 @@ public final class HeapReclaimer {
 
   private volatile Duration lastPause = Duration.ZERO;
 
-  public HeapReclaimer(Executor executor) {
+  /**
+   * Creates a reclaimer for this JVM's heap.
+   *
+   * @param runPausing runs a task after it has asked the BFD neighbors to tolerate a pause
+   */
+  public HeapReclaimer(Executor executor, BiConsumer<Duration, Runnable> runPausing) {
     this(
-        executor,
+        task -> executor.execute(() -> runPausing.accept(DEFAULT_MAX_PAUSE, task)),
         () -> Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory(),
         System::gc,
         Runtime.getRuntime().maxMemory());
@@ -199,12 +207,11 @@ public final class HeapReclaimer {
    * peers tolerate, the rarer collections must be.
    */
   private long toleratedGrowth(Duration pause, Duration maxPause) {
-    if (pause.multipliedBy(4).compareTo(maxPause) <= 0) {
-      return MIN_SLACK_BYTES;
+    if (maxPause.compareTo(MIN_SAFE_TOLERANCE) < 0
+        || maxPause.compareTo(pause.multipliedBy(2)) < 0) {
+      return Math.max(SLACK_BYTES, riskySlackBytes);
     }
-    return pause.multipliedBy(2).compareTo(maxPause) <= 0
-        ? SLACK_BYTES
-        : Math.max(SLACK_BYTES, riskySlackBytes);
+    return pause.multipliedBy(4).compareTo(maxPause) <= 0 ? MIN_SLACK_BYTES : SLACK_BYTES;
   }
 
   /**
@@ -238,19 +245,18 @@ public final class HeapReclaimer {
     return maxToleratedPause(configuration).compareTo(DEFAULT_MAX_PAUSE) >= 0;
   }
 
-  /** Returns how long this director can stay silent without any VRRP or BFD neighbor timing out. */
+  /**
+   * Returns how long this director can pause without any VRRP or BFD neighbor timing out, once the
+   * pause has been announced.
+   */
   private static Duration maxToleratedPause(Configuration configuration) {
     Stream<Duration> bfd =
         configuration.trackers().bfdInstances().stream()
-            .map(session ->
-                session.timing().minTx().multipliedBy(session.timing().multiplier() - 1));
+            .map(session -> session.timing().minTx().multipliedBy(BfdSettings.MAX_MULTIPLIER - 1));
     Stream<Duration> vrrp =
         configuration.vrrpInstances().stream()
-            .map(VrrpInstance::timing)
-            .flatMap(timing ->
-                Stream.of(
-                    timing.advertInterval().multipliedBy(2),
-                    timing.fastFailover() ? FAST_FAILOVER_MAX_PAUSE : DEFAULT_MAX_PAUSE));
-    return Stream.concat(bfd, vrrp).min(Comparator.naturalOrder()).orElse(DEFAULT_MAX_PAUSE);
+            .map(instance -> instance.timing().advertInterval().multipliedBy(2));
+    return Stream.concat(bfd, vrrp)
+        .reduce(DEFAULT_MAX_PAUSE, BinaryOperator.minBy(Comparator.naturalOrder()));
   }
 }

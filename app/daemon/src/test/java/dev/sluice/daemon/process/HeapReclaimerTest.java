@@ -43,7 +43,7 @@ class HeapReclaimerTest {
     "advert_int 1, 1",
     "advert_int 3, 1",
     "advert_int 0.5, 0",
-    "@sluice fast_failover, 0"
+    "@sluice fast_failover, 1"
   })
   void callersAreNotBlocked(String line, int expected) {
     assertThat(after(router(line))).isEqualTo(expected);
@@ -53,8 +53,11 @@ class HeapReclaimerTest {
   @CsvSource({
     "advert_int 0.2, 100, 16",
     "advert_int 1, 100000, 48",
-    "@sluice fast_failover, 100, 48",
-    "@sluice fast_failover, 100000, 512",
+    "@sluice fast_failover, 100, 16",
+    "@sluice fast_failover, 100000, 48",
+    "advert_int 0.1, 100, 16",
+    "advert_int 0.1, 100000, 512",
+    "advert_int 0.09, 100, 512",
     "advert_int 0.01, 100, 512"
   })
   void garbageIsCollectedEarlyUnlessPeersWouldNotice(String line, long servers, int megabytes) {
