@@ -167,7 +167,11 @@ run_compilers() {
   fi
   say "stage compilers, after $SECONDS s"
   # shellcheck disable=SC2086 # The versions are words.
-  tools/compilers --only load $rest_clangs >&2 7<&- || [[ $? = 3 && ${CI:-} != true ]]
+  "${lowest_priority[@]}" env -u SLUICE_TALLY tools/compilers --only load $rest_clangs >.build/compilers.log 2>&1 &&
+    say "stage compilers has passed" && return
+  local status=$?
+  cat .build/compilers.log >&2
+  [[ $status = 3 && ${CI:-} != true ]]
 }
 
 count() { grep -cx "$1" "$tally" || true; }
@@ -218,7 +222,7 @@ run_first() {
 # run_rest OPTION...: the tests that the options choose, other compilers and the guest. It begins the static checks
 # of all files, for which await_checks waits.
 run_rest() {
-  local guest idle
+  local compilers guest idle
   fetch_test_tools &
   build_tests
   # Scenarios start the archive's runtime, too. Else the first of them would link it while others run.
@@ -226,16 +230,18 @@ run_rest() {
   SLUICE_BUILD=whole as_owner forwarding/plane-xdp/src/main/bpf/build.sh
   await_caches
   wait
-  once compilers run_compilers || add_failure "stage compilers: './dev compilers --only load $rest_clangs' repeats it"
   begin_run
   once guest run_guest 7<&- &
   guest=$!
+  once compilers run_compilers 7<&- &
+  compilers=$!
   run_stage timed 2 "$@"
   once checks check_all 7<&- &
   checks=$!
   start_stage idle "$@"
   idle=$!
   run_shared "$@"
+  wait $compilers || add_failure "stage compilers: './dev compilers --only load $rest_clangs' repeats it"
   wait $guest || add_failure "stage guest: './dev dist kernel --only quick 13' repeats it"
   run_stage exclusive 1 "$@"
   await_stage idle $idle
