@@ -100,9 +100,11 @@ public record BfdSettings(
     /**
      * Returns a copy whose multiplier is high enough that the peer tolerates this pause, as far as
      * {@link #MAX_MULTIPLIER} allows. The pause may begin just before a packet is due.
+     *
+     * @param intervalNanos the negotiated interval between our packets, which the peer multiplies
      */
-    public Timing tolerating(Duration pause) {
-      long needed = Math.ceilDiv(pause.toNanos(), minTx.toNanos()) + 1;
+    public Timing tolerating(Duration pause, long intervalNanos) {
+      long needed = Math.ceilDiv(pause.toNanos(), intervalNanos) + 1;
       return new Timing(
           minTx, minRx, idleTx, Math.clamp(needed, multiplier, MAX_MULTIPLIER), minEchoRx);
     }

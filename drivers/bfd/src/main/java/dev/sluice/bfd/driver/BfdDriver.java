@@ -70,7 +70,11 @@ public final class BfdDriver implements AutoCloseable {
    */
   public CompletableFuture<Void> announcePause(Duration pause) {
     CompletableFuture<Void> confirmed = new CompletableFuture<>();
-    thread.execute(() -> engine.table.announcePause(pause, () -> confirmed.complete(null)));
+    thread.execute(() -> {
+      // The pause that ends may have interrupted this iteration of the loop.
+      loop.updateTime();
+      engine.table.announcePause(pause, () -> confirmed.complete(null));
+    });
     return confirmed;
   }
 

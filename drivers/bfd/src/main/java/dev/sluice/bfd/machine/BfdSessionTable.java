@@ -159,7 +159,8 @@ public final class BfdSessionTable<S extends ManagedBfdSession> {
    * pause. Echo is turned off unless the kernel returns echo packets.
    */
   public void updateSettings(S running) {
-    BfdSettings.Timing timing = running.settings().timing().tolerating(pause);
+    BfdSettings.Timing timing =
+        running.settings().timing().tolerating(pause, running.session.txInterval());
     if (!timing.minEchoRx().isZero() && !host.returnsEcho(running.settings().ends())) {
       timing = timing.withoutEcho();
     }

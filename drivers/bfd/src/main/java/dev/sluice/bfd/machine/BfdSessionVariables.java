@@ -41,8 +41,8 @@ public final class BfdSessionVariables {
   boolean polling;
 
   /**
-   * Whether an interval changed during a Poll Sequence, so that the next Final may refer to the old
-   * value.
+   * Whether an interval or the multiplier changed during a Poll Sequence, so that the next Final
+   * may refer to the old value.
    */
   boolean pollAgain;
 

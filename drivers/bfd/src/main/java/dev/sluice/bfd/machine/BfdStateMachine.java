@@ -341,6 +341,8 @@ public final class BfdStateMachine {
     } else if (!settings.timing().equals(before.timing())) {
       updateIntervals(session);
       sendImmediately(session, now, out);
+      // This packet restarts the peer's timer, so earlier stalls no longer count against it.
+      session.stalledNanos = 0;
     }
     if (session.detectAt != BfdSessionVariables.NO_DEADLINE) {
       restartDetection(session, session.silentSince);

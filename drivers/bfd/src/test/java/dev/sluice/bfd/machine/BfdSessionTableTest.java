@@ -137,8 +137,40 @@ class BfdSessionTableTest {
   @CsvSource({"50, 3, 41", "300, 3, 8", "1000, 5, 5", "1, 3, 255"})
   void aPauseRaisesTheMultiplierOnlyAsFarAsNeeded(int millis, int configured, int announced) {
     var timing = BfdSettings.Timing.every(Duration.ofMillis(millis), configured);
-    assertThat(timing.tolerating(PAUSE).multiplier()).isEqualTo(announced);
-    assertThat(timing.tolerating(Duration.ZERO)).isEqualTo(timing);
+    long interval = timing.minTx().toNanos();
+    assertThat(timing.tolerating(PAUSE, interval).multiplier()).isEqualTo(announced);
+    assertThat(timing.tolerating(Duration.ZERO, interval)).isEqualTo(timing);
+  }
+
+  @Test
+  void aSlowerPeerWaitsNoLongerThanAnnounced() {
+    b.apply(a.session("a").with(BfdSettings.Timing.every(Duration.ofMillis(300), 3)));
+    pass(2_000);
+    a.table.announcePause(PAUSE, () -> a.paused = true);
+    pass(2_000);
+    assertThat(b.events).isEmpty();
+    pass(500);
+    assertThat(b.events).first().isInstanceOf(BfdEvent.TimedOut.class);
+  }
+
+  @Test
+  void aPauseThatIsOverDoesNotCountAsAStall() {
+    b.table.announcePause(PAUSE, () -> {});
+    pass(100);
+    b.paused = true;
+    a.table.announcePause(PAUSE, () -> {});
+    pass(10);
+    stall(a, 500);
+    a.table.announcePause(Duration.ZERO, () -> {});
+    stall(a, 110);
+    assertThat(a.events).isEmpty();
+  }
+
+  private void stall(Router router, int millis) {
+    router.paused = true;
+    pass(millis);
+    router.paused = false;
+    pass(1);
   }
 
   private void pass(int millis) {
