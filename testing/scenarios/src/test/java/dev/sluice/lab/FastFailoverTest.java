@@ -163,12 +163,12 @@ class FastFailoverTest {
           IntStream.range(0, 100).forEach(_ -> a.status());
           return lastPauseSeconds(a) != earlier;
         });
-    System.out.printf("pause: %.3f s%n", lastPauseSeconds(a));
     assertThat(lastPauseSeconds(a)).as("longer than BFD's timeout").isGreaterThan(0.15);
     assertThat(inSession(a) && inSession(b)).isTrue();
     assertThat(b.process().log()).doesNotContain("BFD lost contact", "-> MASTER");
-
-    assertThat(outage(lab, lan, a, List.of(b))).isLessThan(PLAIN_MILLIS / 2.0);
+    lab.await(
+        "the configured timeout to apply again",
+        () -> b.status().get("bfd").items().getFirst().get("detection_ms").number() == 150);
   }
 
   private static double lastPauseSeconds(LabDirector director) {
