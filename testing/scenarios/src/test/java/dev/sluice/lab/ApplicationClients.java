@@ -28,11 +28,15 @@ final class ApplicationClients implements AutoCloseable {
       "INSERT INTO t DEFAULT VALUES RETURNING current_setting('cluster_name')";
   private static final String SELECT = "SELECT current_setting('cluster_name'), count(*) FROM t";
 
-  /** curl would hide a broken session by logging in again. */
+  /**
+   * curl would hide a broken session by logging in again. The timeout is for downloads, which the
+   * director cannot reset, as the page says. The control connection is open by then, and has none.
+   */
   private static final String FTP_SESSION =
       """
       import ftplib, sys, time
       ftp = ftplib.FTP(sys.argv[1], 'anonymous', source_address=(sys.argv[2], 0))
+      ftp.timeout = 30
       while True:
           ftp.retrlines('RETR name')
           time.sleep(0.25)

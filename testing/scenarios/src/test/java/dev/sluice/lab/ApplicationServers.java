@@ -50,9 +50,19 @@ final class ApplicationServers implements AutoCloseable {
       process = host.start("server", command);
     }
 
-    /** Sends the signal of the program's systemd unit. */
+    /**
+     * Sends the signals of the program's systemd unit. Except for PostgreSQL, these go to all its
+     * processes: vsftpd's sessions would outlive their parent.
+     */
     void beginStop() {
-      process.signalIfAlive(host.name().startsWith("db") ? "INT" : "TERM");
+      if (host.name().startsWith("db")) {
+        process.signalIfAlive("INT");
+        return;
+      }
+      List<ProcessHandle> children =
+          ProcessHandle.of(process.pid()).stream().flatMap(ProcessHandle::descendants).toList();
+      process.signalIfAlive("TERM");
+      children.forEach(ProcessHandle::destroy);
     }
 
     void awaitStop() {
