@@ -48,7 +48,7 @@
 
   <properties>
     <!-- The version of the modules, the program and the packages. Between releases it ends in -SNAPSHOT. -->
-    <revision>0.5.0-SNAPSHOT</revision>
+    <revision>0.5.0</revision>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-01T00:00:00Z</project.build.outputTimestamp>
